@@ -37,7 +37,7 @@ const PARTS = [...Object.keys(AGAINST_FLOWER), 'scaling'];
 const HELP = `Trains a Flower app on Flower over gRPC, and on validators in processes of their own, until a version with the same loss is certified.
 The app learns with NumPy, and sleeps in proportion to its rows. Needs python3.
 
-    npm run bench -- code-speed [--only A,B] [--seed N] [--runs N] [--rounds N] [--every-age N] [--complete] [--bits N] [--common]
+    npm run bench -- code-speed [--only A,B] [--seed N] [--runs N] [--rounds N] [--every-age N] [--asynchronous] [--bits N]
 
   --only A,B     equal: four equal members. slow: one is four times slower. link: 100 ms and 20 Mbit/s.
                  scaling: 4 and 8 validators against one (default: all)
@@ -45,8 +45,7 @@ The app learns with NumPy, and sleeps in proportion to its rows. Needs python3.
   --runs N       runs of each kind, each with the next seed (default 1)
   --rounds N     the round of Flower, or of one validator, that gives the last target (default: 15 to 40, by part)
   --every-age N  versions.everyAge, in place of its default
-  --common       set learning.commonRounds
-  --complete     set code.completeRounds
+  --asynchronous set learning.commonRounds.asynchronous
   --bits N       learning.compression.bits, in place of its default
   --help         show this help`;
 
@@ -57,8 +56,7 @@ const { values } = commandLine(HELP, {
     runs: { type: 'string', default: '1' },
     rounds: { type: 'string' },
     'every-age': { type: 'string' },
-    complete: { type: 'boolean', default: false },
-    common: { type: 'boolean', default: false },
+    asynchronous: { type: 'boolean', default: false },
     bits: { type: 'string' },
   },
 });
@@ -70,8 +68,11 @@ const seeds = Array.from({ length: wholeNumber('runs', values.runs) }, (_, run) 
 const [chosenRounds, everyAge, bits] = [numberOf('rounds'), numberOf('every-age'), numberOf('bits')];
 if (chosenRounds !== undefined && chosenRounds <= TARGETS) refuse(`--rounds must be above ${TARGETS}.`);
 const spec = {
-  code: values.complete ? { completeRounds: true } : {},
-  learning: { ...(bits !== undefined && { compression: { bits } }), ...(values.common && { commonRounds: {} }) },
+  code: {},
+  learning: {
+    ...(bits !== undefined && { compression: { bits } }),
+    ...(values.asynchronous && { commonRounds: { asynchronous: true } }),
+  },
   // All versions stay until they are measured.
   versions: { keep: 100, ...(everyAge !== undefined && { everyAge }) },
 };

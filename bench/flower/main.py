@@ -65,7 +65,7 @@ def compare(name: str, examples: Path, work: Path, runs: int, encoder: str) -> s
         files["flower"].parent.mkdir()
         with contextlib.redirect_stdout(sys.stderr):
             simulate(client_app, server_app, config, NODES, files["flower"])
-        murmur("train", app, "--name", model, "--no-common-rounds", *flags)
+        murmur("train", app, "--name", model, *flags)
         for version in ("latest", "best"):
             murmur("pull", model, "--version", version, "--out", files[version].parent)
         for side, file in files.items():

@@ -57,7 +57,7 @@ export class Context {
     const output = execFileSync(this.python, [join(import.meta.dirname, name)], {
       input: JSON.stringify(given),
       encoding: 'utf8',
-      env: { ...process.env, ...ENVIRONMENT, HF_HUB_DISABLE_TELEMETRY: '1' },
+      env: { ...process.env, ...ENVIRONMENT, HF_HUB_DISABLE_TELEMETRY: '1', HF_HUB_ETAG_TIMEOUT: '600' },
       stdio: 'pipe',
       maxBuffer: 2 ** 26,
     });

@@ -17,7 +17,7 @@ Measures how much sooner a fleet certifies an adapter than one validator, on a v
 
   --task NAME      code, with a small base, or code-gpt2, with distilgpt2 (default code)
   --runs RUNS      comma-separated: alone, and common-N, rounds-N or gossip-N for N of 2, 4 or 8, also with -straggler or -far;
-                   none prints the table (default rounds-4,rounds-8,gossip-4,gossip-8)
+                   none prints the table (default gossip-4,gossip-8,common-4,common-8)
   --seeds SEEDS    comma-separated (default 2,3,4,5,6)
   --only PART      prices: measures the CPU times for bench/scaling/prices.ts instead;
                    wall: repeats saved runs in real processes, which needs an idle machine with Linux;
@@ -31,7 +31,7 @@ const text = { type: 'string' } as const;
 const { values } = commandLine(HELP, {
   options: {
     task: { ...text, default: 'code' },
-    runs: { ...text, default: 'rounds-4,rounds-8,gossip-4,gossip-8' },
+    runs: { ...text, default: 'gossip-4,gossip-8,common-4,common-8' },
     seeds: { ...text, default: '2,3,4,5,6' },
     only: text,
     tuning: { ...text, default: '{}' },

@@ -17,7 +17,7 @@ interface Cost {
 /** The line through the costs of the smallest and the largest batch of the task gives the prices of a step. */
 export async function measurePrices(series: Series): Promise<Prices> {
   const { name, task, cache } = series;
-  const run = RUNS['rounds-8'] as Run;
+  const run = RUNS['gossip-8'] as Run;
   const sizes = [1, 4, 8].map((size) => TASKS[name].tuning({ ...run, size }).batchSize);
   const load = (batchSize: number): Promise<Trainer> =>
     loadTrainer(

@@ -5,11 +5,7 @@ import { createRouting, STEADY } from '../../src/ml/learning/index.ts';
 import type { ModelReport } from '../../src/network/overlay/index.ts';
 import { ReputationBook, trustInModels } from '../../src/network/trust/index.ts';
 import type { CommonLoop } from '../../src/validator/learn/loops/common-rounds/common-loop.ts';
-import {
-  DeadlineLoop,
-  type DeadlineLoopOptions,
-} from '../../src/validator/learn/loops/deadline-rounds/deadline-loop.ts';
-import { ExchangeLoop } from '../../src/validator/learn/loops/gossip/exchange-loop.ts';
+import { ExchangeLoop, type ExchangeLoopOptions } from '../../src/validator/learn/loops/gossip/exchange-loop.ts';
 import { EVALUATE_MS } from '../../src/validator/learn/measuring/evaluation-turns.ts';
 import type { Exchanging } from '../../src/validator/training-gate.ts';
 import { commonLoopOf } from './common-rounds.ts';
@@ -37,7 +33,7 @@ export class Member {
   report: ModelReport | undefined;
   steps = 0;
   readonly #options: MemberOptions;
-  readonly #loop: ExchangeLoop | DeadlineLoop;
+  readonly #loop: ExchangeLoop;
   /** If present, it runs in place of the other. */
   readonly #commonLoop: CommonLoop | undefined;
   readonly #passes: TestPasses;
@@ -70,7 +66,7 @@ export class Member {
       best: () => this.voter.best?.cid.toString(),
     });
     const loop = this.#loopOptions(all);
-    this.#loop = model.spec.learning.inRounds === true ? new DeadlineLoop(loop) : new ExchangeLoop(loop);
+    this.#loop = new ExchangeLoop(loop);
     this.#commonLoop = hasCommonRounds(model.spec)
       ? commonLoopOf({
           ...options,
@@ -120,11 +116,11 @@ export class Member {
         .then(() => peer.voter.certifier.handle(bytes, self.peerId));
   }
 
-  #loopOptions(all: readonly string[]): DeadlineLoopOptions {
+  #loopOptions(all: readonly string[]): ExchangeLoopOptions {
     const { self, model, network, clock } = this.#options;
     const { uid } = model;
     const { learning } = model.spec;
-    const { waitMilliseconds, fanout } = learning;
+    const { waitMilliseconds } = learning;
     const random = seeded(seedOf(`${uid}/${self.peerId}`));
     const book = new ReputationBook({ now: () => clock.now });
     return {
@@ -132,7 +128,6 @@ export class Member {
       routing: createRouting(learning, { self: self.peerId, uid, random, waitMilliseconds }),
       sendPolicy: STEADY,
       waitMilliseconds,
-      fanout,
       members: () => all,
       neighbours: () => this.#peers,
       trust: (peer) => trustInModels(book, peer, this.#peers),
@@ -141,13 +136,12 @@ export class Member {
       monotonic: () => clock.now,
       now: () => clock.now,
       sleep: clock.sleep,
-      send: async (peer, message, _, round) => {
+      send: async (peer, message) => {
         const receiver = this.#member(peer);
         await network.carry(this.machine, receiver.machine, message.byteLength, 'messages', NETWORK_PRICES.request);
-        receiver.#loop.receive(self.peerId, message, undefined, round);
+        receiver.#loop.receive(self.peerId, message);
         await network.delay();
       },
-      onGossip: () => undefined,
       on: {
         sent: () => undefined,
         merged: (peer, _, { gain }) => {

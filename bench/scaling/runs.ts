@@ -18,8 +18,7 @@ const CLUSTER: Conditions = { delayMs: 0.1, megabits: 10_000, slowest: 1 };
 /** The ways to train, and their fields of `learning`. Gossip has the settings that suit it best. */
 const WAYS = {
   common: { commonRounds: {} },
-  rounds: { inRounds: true, fanout: 3, merge: 'pooled' },
-  gossip: { inRounds: false, fanout: 3, merge: 'pooled' },
+  gossip: { fanout: 3, merge: 'pooled' },
 } as const;
 
 export interface Run extends Conditions {

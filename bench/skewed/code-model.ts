@@ -8,7 +8,7 @@ import { assemble, decodeManifest } from '../../src/network/chunks/index.ts';
 import type { CharterModel, Member } from '../../src/network/membership/index.ts';
 import { codeAddress } from '../../src/validator/code/server.ts';
 
-/** The fields that differ from those of a Model that `murmur train --no-common-rounds` writes. */
+/** The fields that differ from those of a Model that `murmur train` writes. */
 export interface CodeSpec {
   readonly code: object;
   readonly learning?: object;
@@ -26,7 +26,6 @@ export async function codeModel(
   await writeFile(tokenFile, token);
   const written = {
     ...fields,
-    learning: { strategy: 'gossip', ...fields.learning },
     code: { runtime: 'local', ...code },
     serving: { version: 'best', gate: {} },
   };

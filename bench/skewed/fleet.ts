@@ -17,27 +17,24 @@ export interface FleetRun {
   readonly members: number;
   readonly seed: number;
   readonly config: Readonly<Record<string, string>>;
-  /** Fields of `spec.learning` that differ from the defaults. */
-  readonly learning: object;
 }
 
 export interface FleetResult {
   /** Of the version that `murmur pull` gives. */
   readonly accuracy: number;
   readonly version: number;
-  /** The share of received weights that the last validator has refused, or in common rounds that of all changes that were shortened. */
+  /** The share of all changes that were shortened. */
   readonly refused: number;
 }
 
 export async function trainOnFleet(
   nodes: Nodes<SkewedCalls>,
-  { members, seed, config, learning }: FleetRun,
+  { members, seed, config }: FleetRun,
 ): Promise<FleetResult> {
   await using flock = await Flock.make();
   const birds = await Promise.all(Array.from({ length: members }, (_, at) => flock.hatch(`flock-${at}`)));
   const { model, tokenFile } = await codeModel('digits', seed, dirname(flock.charterFile), {
     code: { config },
-    learning,
   });
   const all = birds.map(({ member }) => member);
   await flock.charter(all, [model], [{ model: model.uid, index: 0, of: 1, holders: all.map(({ peerId }) => peerId) }]);
@@ -57,8 +54,7 @@ export async function trainOnFleet(
     const weights = tensors.map((tensor) => [tensor.name, [...tensor.data]]);
     const accuracy = await nodes.call('accuracy', Object.fromEntries(weights), seed);
     const [{ commonRounds }] = (await flock.status(name)).models;
-    const refused = commonRounds ? shortenedShare(commonRounds) : refusedShare(await (await get('/metrics')).text());
-    return { accuracy, version: age, refused };
+    return { accuracy, version: age, refused: shortenedShare(commonRounds) };
   } finally {
     await nodes.call('stop_pods');
   }
@@ -66,9 +62,3 @@ export async function trainOnFleet(
 
 const shortenedShare = ({ members, round }: CommonRoundsStatus): number =>
   members.reduce((sum, { shortened = 0, refused = 0 }) => sum + shortened + refused, 0) / (round * members.length);
-
-function refusedShare(metrics: string): number {
-  const countOf = (outcome: string): number =>
-    Number(new RegExp(`exchanges_total{.*direction="in",outcome="${outcome}".*} (\\d+)`).exec(metrics)?.[1] ?? 0);
-  return countOf('refused') / (countOf('refused') + countOf('ok'));
-}

@@ -14,7 +14,7 @@ const ATTACKS = ['none', 'noise', 'zeros', 'reversed', 'reversed-tenfold'];
 const HELP = `Trains a Flower app on handwritten digits that are divided by label: with Flower's FedAvg, and on validators with the defaults of code.
 Compares the version that murmur pull gives with Flower's last round, on the same test rows. Needs python3.
 
-    npm run bench -- skewed [--members N,N] [--divisions A,B] [--attacks A,B] [--seed N] [--runs N] [--no-common-rounds [--fanout N]]
+    npm run bench -- skewed [--members N,N] [--divisions A,B] [--attacks A,B] [--seed N] [--runs N]
 
   --members N,N    numbers of validators, and of Flower's nodes (default 4,8)
   --divisions A,B  sorted: equal parts of the rows, sorted by label. dirichlet: unequal parts. tenfold, hundredfold: the first
@@ -22,21 +22,15 @@ Compares the version that murmur pull gives with Flower's last round, on the sam
   --attacks A,B    what the first member sends: ${ATTACKS.join(', ')} (default none)
   --seed N         seed of the first run, for the rows, the first weights and the batches (default 101)
   --runs N         runs of each kind, each with the next seed (default 3)
-  --no-common-rounds
-                   each validator decides alone which weights it merges
-  --fanout N       learning.fanout, in place of its default
   --help           show this help`;
 
 const { values } = commandLine(HELP, {
-  allowNegative: true,
   options: {
-    'common-rounds': { type: 'boolean', default: true },
     members: { type: 'string', default: '4,8' },
     divisions: { type: 'string', default: DIVISIONS.join(',') },
     attacks: { type: 'string', default: 'none' },
     seed: { type: 'string', default: '101' },
     runs: { type: 'string', default: '3' },
-    fanout: { type: 'string' },
   },
 });
 
@@ -49,11 +43,6 @@ const kinds = chosen('divisions', DIVISIONS).flatMap((division) =>
 );
 const firstSeed = wholeNumber('seed', values.seed);
 const seeds = Array.from({ length: wholeNumber('runs', values.runs) }, (_, run) => firstSeed + run);
-if (values['common-rounds'] && values.fanout !== undefined) refuse('--fanout needs --no-common-rounds.');
-const learning = {
-  ...(values['common-rounds'] && { commonRounds: {} }),
-  ...(values.fanout !== undefined && { fanout: wholeNumber('fanout', values.fanout) }),
-};
 
 const listed = (accuracies: readonly number[]): string => accuracies.map((one) => one.toFixed(3)).join(', ');
 
@@ -64,7 +53,7 @@ for (const { division, members, attack } of kinds) {
   for (const seed of seeds) {
     const config = { seed: String(seed), division, attack };
     const flower = await nodes.call('with_flower', members, config);
-    const run = { flower, ...(await trainOnFleet(nodes, { members, seed, config, learning })) };
+    const run = { flower, ...(await trainOnFleet(nodes, { members, seed, config })) };
     console.error(`${division}, ${members} members, attack ${attack}, seed ${seed}: ${JSON.stringify(run)}`);
     runs.push(run);
   }
@@ -79,8 +68,5 @@ for (const { division, members, attack } of kinds) {
   ]);
 }
 console.log(
-  grid(
-    ['division', 'members', 'attack', 'Flower', 'pulled', 'its version', 'refused or shortened', 'largest gap'],
-    rows,
-  ),
+  grid(['division', 'members', 'attack', 'Flower', 'pulled', 'its version', 'shortened', 'largest gap'], rows),
 );

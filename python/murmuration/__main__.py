@@ -40,7 +40,6 @@ def main(arguments: Sequence[str]) -> int:
     check.add_argument("--loss", metavar="NAME", help="the metric that is the loss")
     check.add_argument("--node-config", action="append", default=[], metavar="NAME=VALUE", help="one of its site")
     check.add_argument("--best-metric", metavar="NAME", help="the metric by which the best version is chosen")
-    check.add_argument("--no-common-rounds", action="store_true", help="check for a Model without common rounds")
     check.add_argument("--secure-sum", action="store_true", help="check for a Model with learning.secureSum")
     check.add_argument("--ignore-strategy", action="store_true", help="accept a strategy with its own aggregation")
     options = parser.parse_args(arguments)
@@ -126,7 +125,6 @@ def _check(options: argparse.Namespace) -> int:
         more = dict(
             node_config=node_config,
             best_metric=options.best_metric,
-            common_rounds=not options.no_common_rounds,
             secure_sum=options.secure_sum,
         )
         if path.is_dir():

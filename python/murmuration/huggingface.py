@@ -49,7 +49,7 @@ class Join(transformers.TrainerCallback):  # type: ignore[misc]
         # The Trainer has put the model on its device by now.
         self._facts = serve_if_asked(trainer.model, predict)
         has_dataset = trainer.eval_dataset is not None and not isinstance(trainer.eval_dataset, dict)
-        if evaluate is None and not has_dataset and (trainer.eval_dataset or not settings().common_rounds):
+        if evaluate is None and not has_dataset and trainer.eval_dataset:
             raise CodeError("Validators vote by a loss. Give the Trainer one eval_dataset, or give Join an evaluate.")
         if trainer.is_deepspeed_enabled or trainer.is_fsdp_enabled:
             raise CodeError("DeepSpeed and FSDP are not supported, since they keep their own weights. Switch them off.")
@@ -102,8 +102,7 @@ class Join(transformers.TrainerCallback):  # type: ignore[misc]
     def _join(self) -> Loop:
         trainer = self._trainer
         rows = len(trainer.train_dataset) if isinstance(trainer.train_dataset, Sized) else None
-        is_common = settings().common_rounds
-        model = TorchModel(trainer.model, self._evaluate, self._local, is_common, self._shared, self._facts)
+        model = TorchModel(trainer.model, self._evaluate, self._local, self._shared, self._facts)
         optimizing = _OfTrainer(trainer.model, model.parameters(), [plain_optimizer(trainer.optimizer)])
         follow_steps(optimizing)
         score = scoring(trainer.model, model, self._predict, self._validation)

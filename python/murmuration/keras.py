@@ -65,7 +65,7 @@ class Join(keras.callbacks.Callback):  # type: ignore[misc]
                 "With ema_overwrite_frequency, the optimizer replaces the merged weights with its own moving average, "
                 "so each site would train alone. Remove it."
             )
-        model = _KerasModel(lambda: self.model, self._evaluate, self._local, settings().common_rounds, self._shared)
+        model = _KerasModel(lambda: self.model, self._evaluate, self._local, self._shared)
         model.more_facts = facts
         self._optimizing = _KerasOptimizing(lambda: self.model, model, self.params.get("steps"), self._local_epochs)
         loop = self._loop = Loop(model, self._optimizing, self._rounds, self._rows, score=self._scoring())
@@ -207,10 +207,8 @@ class _KerasModel:
         model: Callable[[], Any],
         evaluate: Callable[[], Any],
         local: Sequence[Any] = (),
-        common_rounds: bool = True,
         shared: Sequence[Any] = (),
     ) -> None:
-        """Without `common_rounds`, the tensors are those of release 0.5.0, since Models of it must go on."""
         # With JAX, the variables are out of date during `fit` until a callback asks for the model.
         self._model = model
         self._evaluate = evaluate
@@ -220,7 +218,7 @@ class _KerasModel:
             raise CodeError("The model has no trainable weights. Set trainable on the layers that should learn.")
         # LoRA freezes the kernel of a layer, but not the layer.
         with_base = [
-            one for one in layers if not one.trainable or (common_rounds and getattr(one, "lora_enabled", False))
+            one for one in layers if not one.trainable or getattr(one, "lora_enabled", False)
         ]
         trainable = {id(weight) for weight in model().trainable_weights}
         frozen = {id(weight) for layer in with_base for weight in layer.weights} - trainable
@@ -229,7 +227,7 @@ class _KerasModel:
         thawed = {name for name, weight in free.items() if id(weight) not in frozen}
         needed = {name for name in thawed if "float" in free[name].dtype} | _names_in("shared", shared, layers, free)
         self._known = known_tensors()
-        self._layout = layout = choose_layout(free, needed, thawed, self._known.names, common_rounds)
+        self._layout = layout = choose_layout(free, needed, thawed, self._known.names)
         self._local = {name: weight for name, weight in named.items() if name in staying}
         self._exchanged = {name: weight for name, weight in free.items() if name in layout.names}
         self._frozen = {name: one for name, one in free.items() if name not in layout.names and "float" in one.dtype}

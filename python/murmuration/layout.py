@@ -38,13 +38,13 @@ class Layout:
 
 
 def choose_layout(
-    present: Collection[str], needed: Collection[str], usual: Collection[str], known: Collection[str], is_common: bool
+    present: Collection[str], needed: Collection[str], usual: Collection[str], known: Collection[str]
 ) -> Layout:
     """A Model keeps the tensors that it is `known` to have, if they are `present` and include the `needed` ones.
 
     Otherwise it gets these and the `usual` ones.
     """
-    kept, default = set(known) - {MARKS}, {*needed, *(usual if is_common else ())}
+    kept, default = set(known) - {MARKS}, {*needed, *usual}
     adopted = changed_before() & set(present)
     if kept and set(needed) <= kept <= set(present) and adopted <= kept:
         return Layout(frozenset(kept), MARKS in known, frozenset(kept - default))
@@ -53,7 +53,7 @@ def choose_layout(
             f"The tensor {min(adopted)} was frozen, and has changed, so the training has begun again and merges it. "
             f"To spare that, name it in shared, as in shared=[{_pattern(adopted)!r}]."
         )
-    return Layout(frozenset(default | adopted), is_common, frozenset(adopted - default))
+    return Layout(frozenset(default | adopted), True, frozenset(adopted - default))
 
 
 def changed_before() -> set[str]:
@@ -77,7 +77,7 @@ def adopt(changed: Collection[str], sizes: Mapping[str, int], layout: Layout, kn
     The second time it takes all that fit, since layers are often thawed one after another.
     """
     start = settings()
-    can_restart = is_in_pod() and start.common_rounds and ranks_of_process().is_alone
+    can_restart = is_in_pod() and ranks_of_process().is_alone
     if known.is_fixed or start.privacy is not None or not can_restart:
         renew = " Then make a new Model, or agree on one." if known.is_fixed else ""
         raise CodeError(

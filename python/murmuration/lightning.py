@@ -68,7 +68,7 @@ class Join(*_CALLBACKS):  # type: ignore[misc]
                 "pull one, keep it in the module, as a torch.optim.swa_utils.AveragedModel, and validate that."
             )
         evaluate = self._evaluate or (lambda: _validate(trainer))
-        model = TorchModel(module, evaluate, self._local, settings().common_rounds, self._shared, self._facts)
+        model = TorchModel(module, evaluate, self._local, self._shared, self._facts)
         optimizers = [plain_optimizer(one) for one in trainer.optimizers]
         optimizing = TorchOptimizing(module, model.parameters(), optimizers)
         follow_steps(optimizing)

@@ -368,7 +368,7 @@ class Loop:
         files = {**pulled, **local, **model.own_constants()}
 
         def figure_of(reported: Any) -> float | None:
-            result = evaluation_result(reported, self.start.loss, False, self.start.best_metric)
+            result = evaluation_result(reported, self.start.loss, self.start.best_metric)
             return self._ranks.share(figure_in(result, self.start.best_metric))
 
         mismatch = None if printed is None else prove(model, files, printed, figure_of)

@@ -14,10 +14,10 @@ _MAX_OF_TRAINING = 8
 _ACCURACY = re.compile(r"((eval|val|valid|validation|test)[_/ -])?(acc|accuracy|rewards/accuracies)", re.IGNORECASE)
 
 
-def loss_name(names: Collection[str], wanted: str | None, is_needed: bool = True) -> str | None:
+def loss_name(names: Collection[str], wanted: str | None) -> str | None:
     """Picks the metric that is the loss: `wanted`, else `loss`, else the only name that contains "loss".
 
-    Unless a loss `is_needed`, it returns None if no name contains that word.
+    It returns None if no name contains that word.
     """
     listed = ", ".join(names) or "no number"
     if wanted is not None:
@@ -31,8 +31,6 @@ def loss_name(names: Collection[str], wanted: str | None, is_needed: bool = True
         return candidates[0]
     if candidates:
         raise CodeError(f"The evaluation reports several losses: set code.loss to one of {', '.join(candidates)}.")
-    if is_needed:
-        raise CodeError(f"The evaluation has no loss: report one, or name it in code.loss. It reports {listed}.")
     return None
 
 
@@ -43,7 +41,7 @@ def finite_or_none(number: Any) -> float | None:
 
 
 def evaluation_result(
-    reported: Any, wanted_loss: str | None, needs_loss: bool = True, ranked: str | None = None
+    reported: Any, wanted_loss: str | None, ranked: str | None = None
 ) -> dict[str, Any]:
     """Makes the result of an `evaluate` task from a mapping of metrics, from a loss alone, or from None.
 
@@ -56,7 +54,7 @@ def evaluation_result(
         numbers = {str(name): finite_or_none(value) for name, value in reported.items() if _is_number(value)}
     elif _is_number(reported):
         numbers = {"loss": finite_or_none(reported)}
-    elif reported is None and not needs_loss:
+    elif reported is None:
         numbers = {}
     else:
         found = type(reported).__name__
@@ -67,7 +65,7 @@ def evaluation_result(
     if kept and is_ambiguous:
         name = ranked if "loss" in str(ranked).lower() else None
     else:
-        name = loss_name(numbers, wanted_loss, needs_loss) if numbers or needs_loss else None
+        name = loss_name(numbers, wanted_loss) if numbers else None
     result: dict[str, Any] = {} if name is None else {"loss": numbers.pop(name)}
     accuracies = [name for name in numbers if _ACCURACY.fullmatch(name)]
     if len(accuracies) == 1:
@@ -93,7 +91,7 @@ def few_of(metrics: Mapping[str, Any] | None) -> dict[str, float | None] | None:
 def evaluation_text(reported: Any) -> str:
     """Describes what an evaluation has returned, such as `loss 0.3   accuracy 0.9`."""
     try:
-        result = evaluation_result(reported, None, needs_loss=False)
+        result = evaluation_result(reported, None)
     except CodeError:
         if not isinstance(reported, Mapping):
             raise

@@ -40,7 +40,6 @@ class Start:
     loss: str | None = None
     ignore_strategy: bool = False
     node_config: Mapping[str, str] = field(default_factory=dict)
-    common_rounds: bool = True
     best_metric: str | None = None
     secure_sum: bool = False
     privacy: Mapping[str, float] | None = None
@@ -158,7 +157,7 @@ class Session:
         """Sends what `evaluate` returns. If it raises, the validator abstains this once, and the run goes on."""
         start = self.start
         try:
-            result = evaluation_result(evaluate(), start.loss, not start.common_rounds, start.best_metric)
+            result = evaluation_result(evaluate(), start.loss, start.best_metric)
         except Exception as error:
             log_error(error)
             result = {"error": describe(error)}
@@ -330,7 +329,6 @@ def start_of(fields: Mapping[str, Any]) -> Start:
         loss=fields.get("loss"),
         ignore_strategy=fields.get("ignoreStrategy", False),
         node_config=fields.get("nodeConfig", {}),
-        common_rounds=fields.get("commonRounds", False),
         best_metric=fields.get("bestMetric"),
         secure_sum=fields.get("secureSum", False),
         privacy=fields.get("privacy"),

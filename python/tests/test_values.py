@@ -57,9 +57,8 @@ def test_the_loss_and_the_accuracy_are_found(reported: object, wanted: str | Non
     ("reported", "wanted", "error"),
     [
         ({"a_loss": 1, "b_loss": 2}, None, "set code.loss to one of a_loss, b_loss"),
-        ({"accuracy": 1}, None, "has no loss"),
         ({"loss": 1}, "mse", "code.loss is mse"),
-        (None, None, "evaluate returned NoneType"),
+        ("good", None, "evaluate returned str"),
         ({"loss": 1, **{f"class {number}": 0.5 for number in range(999)}}, None, "Report fewer"),
     ],
 )

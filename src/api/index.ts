@@ -52,6 +52,7 @@ export {
   hasClassScores,
   hasCommonRounds,
   isAsynchronous,
+  isGossipCode,
   MAX_LATE_ROUNDS,
   MAX_LISTED_MEMBERS,
   MAX_LOSS,
@@ -119,9 +120,8 @@ export {
   LEARNING_DEFAULTS,
   type Learning,
   MAX_FANOUT,
-  MAX_IN_ROUNDS,
+  sparesChecks,
   type Target,
-  trainsInRounds,
 } from './model/learning.ts';
 export { type LoraSettings, loraSettingsOf } from './model/lora-settings.ts';
 export { type MappedColumn, Mapping } from './model/mapping.ts';

@@ -14,14 +14,9 @@ const learn = z.object({
   frame: bytesUpTo(MAX_LEARN_BYTES),
   rows: count.exactOptional(),
   run: z.string().max(64).exactOptional(),
-  /** Present while the sender trains in rounds. */
-  round: count.exactOptional(),
 });
 const learned = z.object({ v: z.literal(1), age: count });
 type SentModel = WithoutVersion<z.output<typeof learn>>;
-
-/** The fields that change from one request to the next, in the order of their encoding. */
-const NUMBERS = ['rows', 'round'] as const;
 
 /** The general way, which takes every valid request. */
 export const anyRequest = versioned(checkedCborCodec(learn, { what: 'a model', maxBytes: MAX_LEARN_BYTES }));
@@ -34,20 +29,18 @@ const wrapped = new WeakMap<Uint8Array, Omit<SentModel, 'frame'> & { readonly by
 function wrapOnce(sent: SentModel): Uint8Array {
   const { frame, ...head } = sent;
   const last = wrapped.get(frame);
-  const isSame =
-    last?.model === head.model && last.run === head.run && NUMBERS.every((name) => last[name] === head[name]);
+  const isSame = last?.model === head.model && last.run === head.run && last.rows === head.rows;
   if (isSame) return last.bytes;
   const bytes = anyRequest.encode(sent);
   wrapped.set(frame, { ...head, bytes });
   return bytes;
 }
 
-/** Requests that differ from a checked one only in the content of the frame and the values of their numbers. */
+/** Requests that differ from a checked one only in the content of the frame and the number of rows. */
 interface Form {
   readonly requestBytes: number;
   readonly frameBytes: number;
   readonly head: Pick<SentModel, 'model' | 'run'>;
-  readonly numbers: readonly (typeof NUMBERS)[number][];
   readonly template: Template;
 }
 
@@ -55,14 +48,15 @@ interface Form {
 const forms: Form[] = [];
 
 function unwrap(bytes: Uint8Array): SentModel {
-  for (const { requestBytes, frameBytes, head, numbers, template } of forms) {
+  for (const { requestBytes, frameBytes, head, template } of forms) {
     const found = requestBytes === bytes.length ? template.match(bytes) : undefined;
     if (found === undefined) continue;
     const [at = 0] = found.offsets;
     if (!found.numbers.every(Number.isSafeInteger)) break;
     // The frame is moved to the training thread, for which it needs memory of its own.
     const frame = new Uint8Array(bytes.subarray(at, at + frameBytes));
-    return { ...head, frame, ...Object.fromEntries(numbers.map((name, nth) => [name, found.numbers[nth]])) };
+    const [rows] = found.numbers;
+    return { ...head, frame, ...(rows !== undefined && { rows }) };
   }
   const sent = anyRequest.decode(bytes);
   remember(sent, bytes);
@@ -72,12 +66,11 @@ function unwrap(bytes: Uint8Array): SentModel {
 function remember(sent: SentModel, bytes: Uint8Array): void {
   const { frame, model, run } = sent;
   const head = { model, ...(run !== undefined && { run }) };
-  const numbers = NUMBERS.filter((name) => sent[name] !== undefined);
-  const holes = Object.fromEntries(numbers.map((name) => [name, new Hole('number')]));
+  const holes = sent.rows !== undefined && { rows: new Hole('number') };
   const template = new Template({ v: 1, ...head, ...holes, frame: new Hole(frame.length) });
   // A later release may add fields, which the template lacks.
   if (template.match(bytes) === undefined) return;
-  forms.unshift({ requestBytes: bytes.length, frameBytes: frame.length, head, numbers, template });
+  forms.unshift({ requestBytes: bytes.length, frameBytes: frame.length, head, template });
   forms.splice(MAX_FORMS);
 }
 

@@ -1,6 +1,6 @@
 import { z } from 'zod';
 import { bytesUpTo } from '../lib/codec/index.ts';
-import { count, uidText } from '../network/membership/index.ts';
+import { uidText } from '../network/membership/index.ts';
 import { checkedCborCodec, declareProtocol, MEMBERS_AND_SEATS, only, versioned } from '../network/protocol/index.ts';
 import { LEARN_REPLY, LEARN_REQUEST } from './learn-codecs.ts';
 
@@ -27,42 +27,8 @@ export const LEARN_PROTOCOL = declareProtocol({
   isFrequent: true,
 });
 
-/** All parts of a frame have this size, except the last. */
+/** Weights of common rounds are read and sent in parts of this size. */
 export const ROUND_PART_BYTES = 2 * mib;
-const roundPart = z.object({
-  v: z.literal(1),
-  model: uidText,
-  /** The age of the weights, so that they can be kept for their round without being decoded. */
-  round: count,
-  rows: count.exactOptional(),
-  run: z.string().max(64).exactOptional(),
-  /** Drawn at random for each frame. */
-  id: z.string().max(32),
-  /** The frame has the change of a late round, which is of use after that round too. */
-  isChange: z.literal(true).exactOptional(),
-  /** The receiver is to keep the frame, since the next one may come as a difference to it. */
-  isBase: z.literal(true).exactOptional(),
-  /** The id of an earlier frame. The bytes are then the difference to it. */
-  base: z.string().max(32).exactOptional(),
-  /** The size of the whole frame, or of the difference. */
-  bytes: count,
-  offset: count,
-  part: bytesUpTo(ROUND_PART_BYTES),
-});
-export type RoundPart = Omit<z.output<typeof roundPart>, 'v'>;
-const nextPart = z.object({ v: z.literal(1), next: count, lacksBase: z.literal(true).exactOptional() });
-export type NextPart = Omit<z.output<typeof nextPart>, 'v'>;
-
-/** Sends a part of the weights of a round of a Model with `code`. The reply has the offset of the part that the receiver needs next. */
-export const ROUND_PROTOCOL = declareProtocol({
-  id: '/murmuration/round/1.0.0',
-  callers: only(['validator', 'seat'], 'only validators may send models'),
-  request: versioned(checkedCborCodec(roundPart, { what: 'a part of a model', maxBytes: ROUND_PART_BYTES + 1024 })),
-  reply: versioned(checkedCborCodec(nextPart, { what: 'an answer to a part of a model', maxBytes: 256 })),
-  timeoutMs: 30_000,
-  maxConcurrentPerPeer: 4,
-  isFrequent: true,
-});
 
 /** Leaves headroom for later releases: the largest certificate of this one has 144 KiB. */
 export const MAX_CERTIFICATE_BYTES = mib;

@@ -65,7 +65,6 @@ export const PARTS: Readonly<Record<string, Part>> = {
     sources: [
       'python',
       'samples/code',
-      'src/validator/refusals',
       'src/cli/commands/train-code.ts',
       'src/cli/commands/simulate.ts',
       'src/cli/curves',
@@ -76,7 +75,6 @@ export const PARTS: Readonly<Record<string, Part>> = {
       'src/ml/serving/code',
       'src/validator/code',
       'src/validator/learn/model-task.ts',
-      'src/validator/learn/loops/code-rounds',
       'src/validator/learn/loops/common-rounds',
       'src/operator/code',
     ],

@@ -4,7 +4,7 @@ import { mkdtemp, readFile, writeFile } from 'node:fs/promises';
 import { join, resolve } from 'node:path';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { Pod } from '../../src/lib/kube/index.ts';
-import { ValidatorFleet, ValidatorNode } from '../../src/operator/kinds.ts';
+import { Model, ValidatorFleet, ValidatorNode } from '../../src/operator/kinds.ts';
 import { numpyPython } from '../code/python.ts';
 import { patient } from '../time-limits.ts';
 import { hasHistory } from '../unit/releases/sources.ts';
@@ -95,7 +95,8 @@ async function fill(home: Home) {
   const tables: Record<string, Awaited<ReturnType<typeof stateOf>>> = {};
   for (const name of TABLES) tables[name] = await stateOf(home, name);
   await eventually('the fleet to sleep', 240, async () => (await home.find(Pod, SLEEPER)) === undefined);
-  return { asleep, withdrawn, tables, keys: await keysOf(home), reporting: await pull(home, 'reporting') };
+  const gossiped = { overfitting: await pull(home, 'overfitting'), counting: await pull(home, 'counting') };
+  return { asleep, withdrawn, tables, gossiped, keys: await keysOf(home), reporting: await pull(home, 'reporting') };
 }
 
 describe.runIf(hasHistory())('after an upgrade', () => {
@@ -166,7 +167,14 @@ describe.runIf(hasHistory())('after an upgrade', () => {
     }
   });
 
-  test('an unfinished run of code without common rounds trains each round once', async () => {
+  test.each(['overfitting', 'counting'] as const)('the code %s keeps the best version of its gossip', async (name) => {
+    const { cid } = before.gossiped[name];
+    const { status } = (await homes.current.find(Model, name))!;
+    expect([(await pull(homes.current, name)).cid, status?.bestVersion?.cid]).toEqual([cid, cid]);
+    expect(status?.version?.cid === cid).toBe(name === 'counting');
+  });
+
+  test('an unfinished run of code goes on in common rounds, and trains each round once', async () => {
     await writeFile(stored.allowedRounds(homes.current), String(stored.ROUNDS));
     await hasReason('counting', 'Learning', 'RoundsCompleted');
     const { folder } = await pull(homes.current, 'counting');

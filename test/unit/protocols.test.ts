@@ -51,7 +51,6 @@ const REQUESTS: Readonly<Record<string, RequestRow>> = {
   piece: [256, 4 * KIB, 300, 300, 4],
   predict: [16 * MIB, 16 * MIB, 60, 60, 128],
   result: [256, BLOCK_REPLY, 30, 30, 8],
-  round: [2 * MIB + KIB, 256, 30, 30, 4],
   'round-notes': [2.75 * MIB, 2.75 * MIB, 30, 30, 32],
   'round-sums': [2 * MIB + KIB, 2 * MIB + KIB, 30, 30, 8],
   'round-weights': [2 * MIB + KIB, 2 * MIB + KIB, 30, 30, 8],
@@ -81,7 +80,7 @@ const CALLERS = {
   'validator, server, operator': ['report', 'statements'],
   'validator, server, seat': ['accusations'],
   'validator, server': ['adapters', 'base-chunk', 'base-share', 'data', 'predict', 'predict-stream', 'stage'],
-  'validator, seat': ['audit', 'learn', 'round', 'round-notes', 'round-sums', 'round-weights', 'settlement'],
+  'validator, seat': ['audit', 'learn', 'round-notes', 'round-sums', 'round-weights', 'settlement'],
   validator: ['embeddings', 'forgeries'],
   'operator, seat': ['agreements'],
   operator: ['payroll', 'piece'],
@@ -107,7 +106,6 @@ const REFUSALS = {
   payroll: 'not-allowed: only the operator may set the pay of workers',
   piece: 'not-allowed: only the operator may ask for pieces',
   predict: 'not-allowed: only validators may forward requests',
-  round: 'not-allowed: only validators may send models',
   settlement: 'not-allowed: only voters may ask for messages about statements',
   stage: 'not-allowed: Only validators can call a stage.',
   statements: 'not-allowed: users may not ask for statements',
@@ -184,7 +182,7 @@ describe('the declared protocols', () => {
       failsOnMalformed: requests.filter(({ failsOnMalformed }) => failsOnMalformed).map(nameOf),
       isCheckedLast: declared.filter(({ callers }) => callers.isCheckedLast).map(nameOf),
     }).toEqual({
-      isFrequent: ['base-chunk', 'learn', 'predict', 'round', 'round-notes', 'round-sums', 'round-weights', 'stage'],
+      isFrequent: ['base-chunk', 'learn', 'predict', 'round-notes', 'round-sums', 'round-weights', 'stage'],
       failsOnMalformed: ['line', 'stage', 'versions', 'voting-set'],
       isCheckedLast: ['accusations', 'adapters', 'agreements', 'forgeries'],
     });

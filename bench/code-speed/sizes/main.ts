@@ -59,7 +59,7 @@ console.log(grid(['weights', 'members', ...TIMES, ...COSTS], rows));
 async function compare(millions: number, members: number): Promise<string[]> {
   const tensors = TENSORS_IN_MILLION * millions;
   const setting = { members, seed, rounds, link, config: { tensors: String(tensors) }, isLikeImage: true };
-  const here = await timeFleet(nodes, setting, { code: {}, learning: { commonRounds: {} } }, values.account);
+  const here = await timeFleet(nodes, setting, { code: {} }, values.account);
   if (here.account !== undefined) console.log(`${here.account}\n`);
   const onLoopback = millions < LARGE_MILLIONS ? PEER_ROUNDS.loopback : PEER_ROUNDS.large;
   const ofPeers = { ...setting, rounds: Math.min(rounds, link ? PEER_ROUNDS.limited : onLoopback) };

@@ -107,4 +107,4 @@ def _find_loss(trainer: FlowerTrainer, start: Start) -> str | None:
             listed = ", ".join(metrics)
             raise CodeError(f"code.best names {start.best_metric}, but the evaluation reports {listed}: choose one.")
         return start.loss
-    return loss_name(metrics, start.loss, not start.common_rounds) if metrics or not start.common_rounds else None
+    return loss_name(metrics, start.loss) if metrics else None

@@ -272,11 +272,6 @@ class _Hooks:
             ) from error
         if server is None or (server and self._returned is not None):
             admit_aggregation(name, False)
-        elif server and not self._start.common_rounds:
-            raise CodeError(
-                f"{type(strategy).__name__} needs common rounds. Train under a new name, without --no-common-rounds, "
-                "or accept the average with --ignore-strategy (code.ignoreStrategy in a Model)."
-            )
         self.server = server or {}
         if not getattr(strategy, api.aggregate).__module__.startswith("flwr."):
             self.ignored.append(f"{name} logs and saves nothing: the validators compute its result themselves.")

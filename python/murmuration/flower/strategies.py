@@ -139,8 +139,6 @@ def admit_choice_of_nodes(start: Start) -> None:
     said = "The strategy leaves nodes out, in configure_train, configure_fit or configure_evaluate"
     if start.secure_sum:
         raise CodeError(f"{said}, but a secure sum of fewer owners would hide less. Let it address all nodes.")
-    if not start.common_rounds:
-        raise CodeError(f"{said}, which needs common rounds. Train under a new name, without --no-common-rounds.")
 
 
 def is_robust(strategy: Any) -> bool:

@@ -59,7 +59,6 @@ class FlowerTrainer:
         self._secret = Secret()
         self._secret.reseed_all()
         self._evaluation_seed = secrets.randbits(32)
-        self._trained_round = 1
         self._can_evaluate = bool(self._plan.evaluate)
         self._metrics: dict[int, Mapping[str, float]] = {}
         self.facts = {"server": self._plan.server} if self._plan.server else {}
@@ -75,7 +74,7 @@ class FlowerTrainer:
                 "Trees, such as those of XGBoost, cannot be trained this way."
             )
         numbers = {name for name, tensor in first.items() if tensor.dtype.kind in "iub"} - _counters(first)
-        layout = choose_layout(first, floats, numbers, known, start.common_rounds)
+        layout = choose_layout(first, floats, numbers, known)
         self._names = layout.names
         sent = self._exchanged(first)
         shapes = {name: shape_as_floats(tensor.shape, tensor.dtype.kind == "c") for name, tensor in sent.items()}
@@ -135,7 +134,6 @@ class FlowerTrainer:
         if _recorded_round(self._plan.train, round) in self._plan.idle_rounds:
             return Trained(dict(weights), rows=0)
         reply = content_of(self._send(self._plan.train, weights, round, self._context))
-        self._trained_round = round
         trained = tensors_of(reply, "The ClientApp returns")
         _require_same_tensors(self._own, trained)
         self._own = {name: trained[name] for name in self._own}
@@ -167,8 +165,7 @@ class FlowerTrainer:
             return None
         # Judging the weights of others must not change the state of this node.
         context = copy.deepcopy(self._context)
-        # Without common rounds, a validator finishes a round after its evaluations. In Flower, they have its number.
-        round = max(round, 1 if self._start.common_rounds else self._trained_round)
+        round = max(round, 1)
         try:
             reply = self._send(self._plan.evaluate, weights, round, context)
         except _NoEvaluationError:
@@ -180,12 +177,7 @@ class FlowerTrainer:
 
     def _evaluate_centrally(self, weights: Mapping[str, NDArray[Any]], round: int) -> dict[str, float]:
         if self._plan.central is None:
-            if self._start.common_rounds:
-                return {}
-            raise CodeError(
-                "The app does not evaluate, but without common rounds validators need a loss to vote: "
-                "add a function with @app.evaluate() that reports one."
-            )
+            return {}
         with working_in(self._scratch.folder), explaining_missing_packages():
             metrics = self._plan.central[1](round, self._typed(weights)) or {}
         return {name: value for name, value in metrics.items() if isinstance(value, Real)}  # type: ignore[misc]

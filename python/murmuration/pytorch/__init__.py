@@ -141,7 +141,7 @@ def join(
     # With a plain optimizer, release 0.5.0 has stored the names of the wrapper, and such runs must go on.
     if any(is_of_opacus(one) for one in given):
         model = without_opacus(model)
-    exchanged = TorchModel(model, evaluate, local, settings().common_rounds, shared, serve_if_asked(model, predict))
+    exchanged = TorchModel(model, evaluate, local, shared, serve_if_asked(model, predict))
     check_parameters(model, optimizers)
     optimizing = TorchOptimizing(model, exchanged.parameters(), optimizers, keep)
     loader = take_loader()

@@ -39,11 +39,9 @@ class TorchModel:
         model: Any,
         evaluate: Callable[[], Any],
         local: Sequence[Any] = (),
-        common_rounds: bool = True,
         shared: Sequence[Any] = (),
         more_facts: Mapping[str, Any] | None = None,
     ) -> None:
-        """Without `common_rounds`, the tensors are those of release 0.5.0, since Models of it must go on."""
         if not isinstance(model, torch.nn.Module):
             found = type(model).__name__
             raise CodeError(f"join needs a torch.nn.Module, and got {found}. Put several into a torch.nn.ModuleDict.")
@@ -56,7 +54,7 @@ class TorchModel:
         tensors, packed, counters = tensors_of(model), packed_ids(model), counter_ids(model)
         self._names = set(tensors)
         self._known = known_tensors()
-        guessed = {name for name, tensor in tensors.items() if common_rounds and id(tensor) in packed}
+        guessed = {name for name, tensor in tensors.items() if id(tensor) in packed}
         asked = names_in("shared", shared, model, tensors)
         # Buffers that look like a quantized base are none if one of them changes.
         self._packed = guessed if guessed.isdisjoint({*self._known.names, *changed_before(), *asked}) else set()
@@ -66,7 +64,7 @@ class TorchModel:
         free = {name: tensor for name, tensor in free.items() if name not in self._local}
         small = {name for name, one in free.items() if _is_buffer(one) and one.numel() <= _SMALL} - usual
         small = set() if is_of_peft(model) else small
-        layout = choose_layout(free, usual.union(asked) & free.keys(), small, self._known.names, common_rounds)
+        layout = choose_layout(free, usual.union(asked) & free.keys(), small, self._known.names)
         self._layout = dataclasses.replace(layout, adopted=layout.adopted | (layout.names & guessed))
         self._exchanged = [name for name in free if name in layout.names]
         if not any(free[name].requires_grad for name in self._exchanged):

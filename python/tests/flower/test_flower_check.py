@@ -101,7 +101,6 @@ def test_finds_the_server_optimizer(app: Path, edit: Edit, strategy: str, kind: 
     edit("server", "FedAvg()", f"strategies.{strategy}")
     report = check(app, {}, None, False)
     assert (report.get("error"), report.get("server", {}).get("kind")) == (None, kind)
-    assert ("needs common rounds" in check(app, {}, None, False, common_rounds=False).get("error", "")) == bool(kind)
 
 
 @pytest.mark.parametrize(
@@ -170,14 +169,10 @@ def test_refuses(app: Path, edit: Edit, file: str, old: str, new: str, message: 
     assert message in refusal(app)
 
 
-@pytest.mark.parametrize(
-    ("old", "new", "message"),
-    [("val_loss", "error", "accuracy"), ("@app.evaluate()", "", "add a function with @app.evaluate()")],
-)
-def test_only_common_rounds_need_no_loss(app: Path, edit: Edit, old: str, new: str, message: str) -> None:
+@pytest.mark.parametrize(("old", "new"), [("val_loss", "error"), ("@app.evaluate()", "")])
+def test_needs_no_loss(app: Path, edit: Edit, old: str, new: str) -> None:
     edit("client", old, new)
     assert ignored(app) == []
-    assert message in check(app, {}, None, False, common_rounds=False)["error"]
 
 
 def test_refuses_a_numpy_client_without_first_weights(legacy_app: Path, edit: Edit) -> None:

@@ -17,9 +17,9 @@ from murmuration.protocol import Start, Trainer
 Edit = Callable[[str, str, str], None]
 
 
-def trainer_of(folder: Path, index: int = 0, seed: int = 1, is_common: bool = True, **config: str) -> Trainer:
+def trainer_of(folder: Path, index: int = 0, seed: int = 1, **config: str) -> Trainer:
     """The trainer that `run` gives to the protocol."""
-    start = Start(seed=seed, index=index, of=2, config=config, common_rounds=is_common)
+    start = Start(seed=seed, index=index, of=2, config=config)
     made: list[Trainer] = []
     with pytest.MonkeyPatch.context() as patches:
         patches.setattr(flower, "serve_trainer", lambda make: made.append(make(start)))
@@ -120,12 +120,12 @@ def test_a_numpy_client_keeps_its_order_types_and_counter(legacy_app: Path) -> N
     assert trainer.evaluate(trained.weights, 2) == {"loss": 12, "counter": 1}
 
 
-def test_an_evaluation_has_the_config_of_the_round_just_trained(legacy_app: Path, edit: Edit) -> None:
+def test_an_evaluation_has_the_config_of_the_round_of_its_weights(legacy_app: Path, edit: Edit) -> None:
     edit("server", "FedAvg(", 'FedAvg(on_evaluate_config_fn=lambda round: {"round": round}, ')
     edit("client", "float(parameters[10][0])", 'float(config["round"])')
-    trainer = trainer_of(legacy_app, is_common=False)
+    trainer = trainer_of(legacy_app)
     assert trainer.evaluate(trainer.first_weights(), 0)["loss"] == 1
-    assert trainer.evaluate(trainer.train(trainer.first_weights(), 3).weights, 2)["loss"] == 3
+    assert trainer.evaluate(trainer.train(trainer.first_weights(), 3).weights, 2)["loss"] == 2
 
 
 def test_further_rounds_have_the_config_of_the_last(legacy_app: Path) -> None:

@@ -1,7 +1,6 @@
 /** By what the best version of a Model with code is chosen. */
 import { z } from 'zod';
 import { has, type Rule } from '../rules.ts';
-import { withCommonRounds } from './common-rounds.ts';
 
 export const codeBest = z.object({
   mode: z
@@ -17,11 +16,6 @@ export const codeBestRules: readonly Rule[] = [
   {
     cel: `!${BEST} || has(self.code.best.metric) == (self.code.best.mode != 'last')`,
     says: 'code.best needs a metric with the modes min and max, and none with last: correct it.',
-    at: '.code.best',
-  },
-  {
-    cel: `!${BEST} || ${withCommonRounds()}`,
-    says: 'code.best needs learning.commonRounds, without which each validator chooses by its loss: remove it, or create a Model with both.',
     at: '.code.best',
   },
   {

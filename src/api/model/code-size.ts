@@ -1,7 +1,5 @@
 /** How large a Model with code may be, and what each validator needs for it. See ADR 103. */
-import { CODE_DEFAULTS } from './defaults/settings.ts';
 import { DEFAULT_HISTORY, DEFAULT_KEEP } from './history.ts';
-import { MAX_FANOUT } from './learning.ts';
 
 const MIB = 1024 * 1024;
 
@@ -26,7 +24,6 @@ const MIN_RESERVE_BYTES = 64 * MIB;
 /** The fields of a spec that decide how many copies of the weights are stored. */
 export interface StoringSpec {
   readonly versions: { readonly keep?: number | undefined; readonly history?: number | undefined };
-  readonly learning?: { readonly fanout?: number | undefined; readonly commonRounds?: object | undefined } | undefined;
 }
 
 /** Weights are kept with 32 bits each. */
@@ -42,20 +39,6 @@ export const codeMemoryBytes = (weights: number): number => PROCESS_BYTES + COPI
  */
 export function codeVolumeBytes(weights: number, spec?: StoringSpec, validators = USUAL_VALIDATORS): number {
   const { keep = DEFAULT_KEEP, history = DEFAULT_HISTORY } = spec?.versions ?? {};
-  const ofRounds =
-    spec?.learning?.commonRounds === undefined ? exchangedCopies(spec, validators) : validators + KEPT_RESULTS;
-  const content = (CHECKPOINTS + keep + FURTHER_VERSIONS + history + ofRounds) * bytesOf(weights);
+  const content = (CHECKPOINTS + keep + FURTHER_VERSIONS + history + validators + KEPT_RESULTS) * bytesOf(weights);
   return Math.ceil(content + Math.max(content / 16, Math.min(content, MIN_RESERVE_BYTES)));
-}
-
-/** Without common rounds. */
-function exchangedCopies(spec: StoringSpec | undefined, validators: number): number {
-  const fanout = spec?.learning?.fanout ?? CODE_DEFAULTS.fanout;
-  const others = validators - 1;
-  // The partners of this round, and those of the next, which may be the last one.
-  const received = Math.min(others, fanout) + Math.min(others, MAX_FANOUT);
-  const sent = Math.min(others, 1);
-  // Each frame of a round may also be there as a difference, with a quarter of its bytes.
-  const differences = (Math.min(others, fanout) + sent) / 4;
-  return received + sent + differences;
 }

@@ -54,12 +54,6 @@ const fields = z.object({
   timeoutSeconds: integer(1, 86_400)
     .optional()
     .describe(`How long one round or evaluation may take. Default: ${DEFAULT_CODE_TIMEOUT_SECONDS}.`),
-  completeRounds: z
-    .boolean()
-    .optional()
-    .describe(
-      'true: each round waits for all working validators, as FedAvg does. Default: only in a joint network, and where learning.fanout does not reach all validators. Elsewhere, one that keeps being late skips rounds, and its last change stands in for it.',
-    ),
   loss: z
     .string()
     .min(1)
@@ -135,10 +129,6 @@ export const codeStatus = z.object({
     .max(64)
     .optional()
     .describe('Digest of the spec whose run has ended. While it is the present one, no training pods run.'),
-  uncertified: z
-    .boolean()
-    .optional()
-    .describe('true: the run has ended without its last version, since validators rejected each other.'),
   leftOut: z
     .array(z.string().max(253))
     .max(MAX_LEFT_OUT)
@@ -151,11 +141,6 @@ export const codeStatus = z.object({
     .describe(
       'What the code of each validator has told of this run. In a larger fleet, those with warnings come first.',
     ),
-  limited: z
-    .array(z.string().max(253))
-    .max(MAX_LEFT_OUT)
-    .optional()
-    .describe('Validators that had notably more rows in the finished run than their partners counted for them.'),
 });
 
 const WITH_CODE = { cel: 'has(self.code)', words: 'with code' };

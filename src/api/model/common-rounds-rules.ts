@@ -55,6 +55,6 @@ export const commonRoundsRules: readonly Rule[] = [
 /** Votes and best versions mean something else in common rounds, so the versions of one Model cannot be of both kinds. */
 export const commonRoundsTransition: Transition = {
   cel: `${withCommonRounds()} == ${withCommonRounds('oldSelf')}`,
-  says: `${FIELD} cannot be added or removed once the Model exists, and are the default with own data or code unless a field for gossip is set: keep learning.strategy and such fields as they were, or create a new Model.`,
+  says: `${FIELD} cannot be added or removed once the Model exists, and are the default with own data unless a field for gossip is set: keep learning.strategy and such fields as they were, or create a new Model.`,
   at: `.${FIELD}`,
 };

@@ -35,36 +35,52 @@ const FOR_GOSSIP: readonly (readonly [path: string, value?: string | true])[] = 
     (name) => [`learning.${name}`] as const,
   ),
   ['learning.clip', 'curvature'],
-  ['learning.inRounds', true],
   ['pipeline'],
   ['data.users'],
-  ['code.completeRounds'],
 ];
 
-/** Whether a written spec has common rounds without naming them: its rows differ between validators, and nothing in it needs gossip. */
-export const getsCommonRounds = (spec: Parameters<typeof dataOf<{ readonly partition: string }>>[0]): boolean =>
-  dataOf(spec)?.partition === 'own' &&
-  !FOR_GOSSIP.some(
-    ([path, value]) => fieldAt(spec, path) !== undefined && fieldAt(spec, path) === (value ?? fieldAt(spec, path)),
-  );
+/** Whether a written spec gets `learning.commonRounds` by default: its rows differ between validators, and nothing in it needs gossip. */
+export function getsCommonRounds(spec: Parameters<typeof dataOf<{ readonly partition: string }>>[0]): boolean {
+  const isSet = ([path, value]: (typeof FOR_GOSSIP)[number]): boolean =>
+    fieldAt(spec, path) !== undefined && fieldAt(spec, path) === (value ?? fieldAt(spec, path));
+  if (fieldAt(spec, 'code') !== undefined) return !isSet(['learning.strategy']);
+  return dataOf(spec)?.partition === 'own' && !FOR_GOSSIP.some(isSet);
+}
 
 /** CEL expression for whether a spec has common rounds, by name or by default. A complete spec has a strategy, so it has to name them. */
 export function withCommonRounds(of = 'self'): string {
   const forGossip = FOR_GOSSIP.map(([path, value]) =>
     value === undefined ? has(path, of) : `(${has(path, of)} && ${of}.${path} == ${JSON.stringify(value)})`,
   );
-  const isOwn = `(has(${of}.code) || (${has('data.partition', of)} && ${of}.data.partition == 'own'))`;
-  return `(${has('learning.commonRounds', of)} || (${isOwn} && !(${forGossip.join(' || ')})))`;
+  const isOwn = `(${has('data.partition', of)} && ${of}.data.partition == 'own')`;
+  return `(${has('learning.commonRounds', of)} || has(${of}.code) || (${isOwn} && !(${forGossip.join(' || ')})))`;
 }
 
 /** The type asks for a strategy, since only a complete spec tells. */
-export const hasCommonRounds = (spec: {
-  readonly learning: { readonly strategy: string; readonly commonRounds?: object | undefined };
-}): boolean => spec.learning.commonRounds !== undefined;
+interface RoundsSpec {
+  readonly code?: { readonly tensors?: object | undefined } | undefined;
+  readonly learning: {
+    readonly strategy: string;
+    readonly commonRounds?: z.output<typeof commonRounds> | undefined;
+    readonly privacy?: object | undefined;
+  };
+}
 
-export const isAsynchronous = (spec: {
-  readonly learning: { readonly commonRounds?: z.output<typeof commonRounds> | undefined };
-}): boolean => spec.learning.commonRounds?.asynchronous === true;
+export const hasCommonRounds = ({ code, learning }: RoundsSpec): boolean =>
+  (code ?? learning.commonRounds) !== undefined;
+
+/**
+ * Whether code is stored with `strategy: gossip` in place of `learning.commonRounds`, which digests and signatures keep us from adding. Its
+ * earlier versions can be of no common round, and then name no best one.
+ */
+export const isGossipCode = ({ code, learning }: RoundsSpec): boolean =>
+  code !== undefined && learning.commonRounds === undefined;
+
+/** Code that has chosen gossip has chosen not to wait, unless it is that of several owners. */
+export const isAsynchronous = (spec: RoundsSpec): boolean =>
+  isGossipCode(spec)
+    ? (spec.code?.tensors ?? spec.learning.privacy) === undefined
+    : spec.learning.commonRounds?.asynchronous === true;
 
 /** Whether owners can judge each other's changes of a built-in model. A pass over the rows of an adapter would take too long. */
 export const hasClassScores = (spec: {

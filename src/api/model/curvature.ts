@@ -19,8 +19,4 @@ export const curvatureRules: readonly Rule[] = [
     `((!has(self.learning.strategy) || self.learning.strategy == 'gossip') && !${has('learning.compression.partitions')})`,
     'with compression.partitions or a strategy other than gossip, since it compares whole models of equal peers: remove it.',
   ),
-  needs(
-    '(!has(self.learning.inRounds) || !self.learning.inRounds)',
-    'with learning.inRounds, since it is made for models that are merged as they come: remove one of them.',
-  ),
 ];

@@ -21,7 +21,6 @@ const features = {
   compression: { title: 'compression', path: 'learning.compression' },
   receipts: { title: 'receipts', path: 'serving.receipts', value: 'always' },
   pace: { title: 'adaptive pace', path: 'learning.pace', value: 'adaptive' },
-  rounds: { title: 'rounds', path: 'learning.inRounds', value: true },
   commonRounds: { title: 'common rounds', path: 'learning.commonRounds' },
   trainers: { title: 'selected trainers', path: 'learning.validatorSelector' },
   workers: { title: 'workers', path: 'learning.workers' },
@@ -124,26 +123,6 @@ export const PAIRS: readonly Pair[] = [
     says: 'learning.pace cannot be adaptive in a job, whose budget sets the pace: remove it.',
   },
   {
-    of: ['rounds', 'privacy'],
-    is: 'refused',
-    says: 'learning.inRounds cannot be used with learning.privacy, since the times of rounds would reveal the number of rows: remove it.',
-  },
-  {
-    of: ['rounds', 'code'],
-    is: 'refused',
-    says: 'learning.inRounds cannot be used with code, which always trains in rounds: remove it.',
-  },
-  {
-    of: ['rounds', 'agreement'],
-    is: 'refused',
-    says: 'learning.inRounds cannot be used in a joint network, whose seats take turns: remove it.',
-  },
-  {
-    of: ['rounds', 'job'],
-    is: 'refused',
-    says: 'learning.inRounds cannot be used in a job, whose budget sets the pace: remove it.',
-  },
-  {
     of: ['commonRounds', 'audits'],
     is: 'refused',
     says: 'learning.commonRounds cannot be used with learning.audit, which checks the updates of gossip: remove one of them.',
@@ -157,11 +136,6 @@ export const PAIRS: readonly Pair[] = [
     of: ['commonRounds', 'pipeline'],
     is: 'refused',
     says: 'learning.commonRounds cannot be used with pipeline, since each member must train the whole model: remove one of them.',
-  },
-  {
-    of: ['commonRounds', 'rounds'],
-    is: 'refused',
-    says: 'learning.commonRounds cannot be used with learning.inRounds, which is another kind of rounds: remove one of them.',
   },
   {
     of: ['commonRounds', 'job'],
@@ -241,7 +215,7 @@ export const PAIRS: readonly Pair[] = [
   {
     of: ['privacy', 'code'],
     is: 'limited',
-    says: 'It needs common rounds, and a PyTorch loop with murmuration.private. The code declares the epsilon, since validators cannot check its noise.',
+    says: 'It needs a PyTorch loop with murmuration.private. The code declares the epsilon, since validators cannot check its noise.',
   },
   {
     of: ['audits', 'code'],
@@ -302,17 +276,6 @@ export const PAIRS: readonly Pair[] = [
   { of: ['workers', 'agreement'], is: 'limited', says: 'Workers must be Invited.' },
   { of: ['workers', 'trainers'], is: 'limited', says: 'Workers must be Invited.' },
   { of: ['audits', 'privacy'], is: 'limited', says: 'Nothing is audited, since no other validator has the rows.' },
-  { of: ['rounds', 'audits'], is: 'limited', says: 'Validators gossip, since auditors need a known rate of updates.' },
-  {
-    of: ['rounds', 'workers'],
-    is: 'limited',
-    says: 'Validators gossip, since the host of the workers has rounds of its own.',
-  },
-  {
-    of: ['rounds', 'pipeline'],
-    is: 'limited',
-    says: 'Validators gossip, since all would need the same stage at once.',
-  },
   { of: ['pace', 'audits'], is: 'limited', says: 'The pace stays fixed, since auditors need a known rate of updates.' },
   {
     of: ['audits', 'quantization'],
@@ -328,11 +291,6 @@ export const PAIRS: readonly Pair[] = [
   { of: ['adapter', 'pipeline'], is: 'limited', says: 'The task must be generation.' },
   { of: ['lora', 'pipeline'], is: 'limited', says: 'The task must be generation.' },
   { of: ['compression', 'privacy'], is: 'limited', says: GOSSIP_ONLY },
-  {
-    of: ['compression', 'rounds'],
-    is: 'limited',
-    says: 'Only bits can be set, since each round averages all weights.',
-  },
   {
     of: ['compression', 'commonRounds'],
     is: 'limited',

@@ -177,7 +177,6 @@ const TABLE: Readonly<Record<string, SpecField>> = {
   'code.best': agreed('0.6.0', { fields: ['mode', 'metric'] }),
   'code.ignoreStrategy': local('0.5.0'),
   'code.timeoutSeconds': local('0.5.0', { views: [] }),
-  'code.completeRounds': local('0.5.0', { views: [] }),
   // More rounds continue from the last one. They need a last version of their own, as more epochs do.
   'code.rounds': agreed('0.5.0', { views: ['training'] }),
   'code.tensors': agreed('0.5.0', { fields: ['shapes', 'frozen'] }),
@@ -199,7 +198,6 @@ const TABLE: Readonly<Record<string, SpecField>> = {
   // It decides only when steps are taken.
   'learning.pace': agreed('0.4.0', { views: [], olderReaders: 'ignore' }),
   // It decides only when weights are merged. Validators that ignore it gossip with the others.
-  'learning.inRounds': agreed('0.5.0', { views: [], olderReaders: 'ignore' }),
   'learning.commonRounds': agreed('0.6.0', { fields: ['maxShare'] }),
   'learning.commonRounds.asynchronous': agreed('0.7.0'),
   'learning.secureSum': agreed('0.6.0'),

@@ -140,9 +140,6 @@ const aggregator = z.object({
 /** The highest fanout that a spec can have. The last round of code goes to this many validators. */
 export const MAX_FANOUT = 16;
 
-/** In a round, each validator sends to all others. Larger fleets gossip. */
-export const MAX_IN_ROUNDS = 16;
-
 const earlyStopping = z.object({
   patience: integer(1, 1_000_000_000)
     .optional()
@@ -166,7 +163,7 @@ const fields = z.object({
     .describe(
       'gossip: validators train and exchange models with each other, without a leader. outer: gossip with momentum, for ' +
         'large localSteps. federated: one elected validator averages the models. grouped: each group has an aggregator, ' +
-        'and the aggregators gossip. Default: common rounds for own data and code, else gossip.',
+        'and the aggregators gossip. Default: common rounds for own data, else gossip. Code always has common rounds, which gossip makes asynchronous in one fleet.',
     ),
   waitMilliseconds: integer(10, 3_600_000)
     .optional()
@@ -178,19 +175,11 @@ const fields = z.object({
       'fixed: one exchange every waitMilliseconds. adaptive: as fast as CPU, peers and votes allow, until the model has ' +
         'reached its target or stopped improving. From then on, waitMilliseconds applies. Default: adaptive; fixed with waitMilliseconds, code, privacy or audit.',
     ),
-  inRounds: z
-    .boolean()
-    .optional()
-    .describe(
-      'For strategy: gossip. true: all validators train from the same weights, wait briefly for each other, and go on from the mean. ' +
-        `That needs fewer rows, above all with localSteps: 1. They gossip if they are more than ${MAX_IN_ROUNDS}, or while ` +
-        'messages take longer than training. Default: true for task: generation, where the other fields allow it.',
-    ),
   commonRounds: commonRounds
     .optional()
     .describe(
       '{}: all members agree on the result of each round, which is that of FedAvg, on the best version and on the end. ' +
-        'It is the default with data.partition: own and with code, unless strategy or a field for gossip is set.',
+        'Code always has them. They are the default with data.partition: own, unless strategy or a field for gossip is set.',
     ),
   secureSum: z
     .boolean()
@@ -209,7 +198,7 @@ const fields = z.object({
   localSteps: integer(1, 10_000)
     .optional()
     .describe(
-      'Training steps between two exchanges. Default: 10; 2 with LoRA, or 1 for generation with inRounds; 50 with code, where they are the optimizer steps in a round of a training loop.',
+      'Training steps between two exchanges. Default: 10; 2 with LoRA; 50 with code, where they are the optimizer steps in a round of a training loop.',
     ),
   batchSize: integer(1, 65_536)
     .optional()
@@ -342,13 +331,6 @@ const rules: readonly Rule[] = [
   onlyWith('compression.topK', ['outer', 'federated', 'grouped'], 'remove it, or use compression.partitions.'),
   onlyWith('compression.rank', ['outer', 'federated', 'grouped'], 'remove it, or use compression.partitions.'),
   onlyWith('tokens', ['gossip', 'outer'], 'remove it, or change the strategy.'),
-  {
-    cel:
-      `!has(self.inRounds) || !self.inRounds || ((!has(self.strategy) || self.strategy == 'gossip') && !has(self.tokens) && ` +
-      '!(has(self.compression) && has(self.compression.partitions)))',
-    says: 'learning.inRounds needs strategy: gossip, without tokens and compression.partitions, since a round averages all weights: remove it.',
-    at: '.inRounds',
-  },
   onlyWith('outer', ['outer'], 'remove it, or set strategy: outer.'),
   onlyWith('aggregator', ['federated', 'grouped'], 'remove it, or change the strategy.'),
   {
@@ -402,16 +384,16 @@ export type Learning = z.output<typeof learning>;
 export const hasAdaptivePace = ({ pace, audit }: Pick<Learning, 'pace' | 'audit'>): boolean =>
   pace === 'adaptive' && audit === undefined;
 
-interface RoundsSpec {
-  readonly learning: Pick<Learning, 'inRounds' | 'audit' | 'workers'>;
+interface CheckedSpec {
+  readonly task?: string | undefined;
+  readonly architecture: { readonly pretrained?: { readonly lora?: object | undefined } | undefined };
+  readonly learning: Pick<Learning, 'strategy' | 'commonRounds' | 'audit' | 'workers' | 'privacy'>;
   readonly pipeline?: object | undefined;
 }
 
-/** The field that takes the effect of `learning.inRounds`. It is not refused, since users add it to the Models of `murmur train`. */
-export function fieldAgainstRounds({ learning, pipeline }: RoundsSpec): string | undefined {
-  const fields = { 'learning.audit': learning.audit, 'learning.workers': learning.workers, pipeline };
-  return Object.entries(fields).find(([, value]) => value !== undefined)?.[0];
-}
-
-export const trainsInRounds = (spec: RoundsSpec): boolean =>
-  spec.learning.inRounds === true && fieldAgainstRounds(spec) === undefined;
+/** Whether the adapter of a language model is trained by plain gossip. Not every validator then validates it, which takes long. See ADR 113. */
+export const sparesChecks = ({ task, architecture, learning, pipeline }: CheckedSpec): boolean =>
+  task === 'generation' &&
+  architecture.pretrained?.lora !== undefined &&
+  learning.strategy === 'gossip' &&
+  (learning.commonRounds ?? learning.audit ?? learning.workers ?? learning.privacy ?? pipeline) === undefined;

@@ -2,7 +2,6 @@ import { z } from 'zod';
 import { label } from '../metadata.ts';
 import { decimal, positiveDecimal } from '../quantity.ts';
 import { integer, type Rule, type Transition, withRules } from '../rules.ts';
-import { withCommonRounds } from './common-rounds.ts';
 import { hasSource } from './data.ts';
 
 /** A decimal number from `min` to `max`. Texts that are no numbers get only the message of `decimal`. */
@@ -104,11 +103,6 @@ export const privacyRules: readonly Rule[] = [
     `!has(self.code) && has(self.data) && !${hasSource('self.data')}`,
     'data.probe: own cannot be used with learning.privacy, since merges, votes and metrics would reveal those rows: set ' +
       'data.source to public rows.',
-  ),
-  refuse(
-    '.learning.privacy',
-    `has(self.code) && !${withCommonRounds()}`,
-    'learning.privacy needs learning.commonRounds with code: remove the fields that choose gossip, such as learning.strategy.',
   ),
   refuse(
     '.learning.weighByRows',

@@ -16,8 +16,7 @@ const canWeigh = (spec: WeighedSpec): boolean =>
 
 /** Whether validators tell each other their numbers of rows, and merge by them. */
 export const weighsByRows = (spec: WeighedSpec): boolean =>
-  canWeigh(spec) &&
-  (spec.learning.weighByRows ?? (isTabular(spec) || spec.code !== undefined || hasCommonRounds(spec)));
+  canWeigh(spec) && (spec.learning.weighByRows ?? (isTabular(spec) || hasCommonRounds(spec)));
 
 export const rowWeightsRule: Rule = {
   cel:

@@ -49,6 +49,13 @@ export function requiredAfter(release: Release, spec: object): readonly string[]
   return setFieldsOf(spec).flatMap((one) => (isRequired(one) ? one.at : []));
 }
 
+/** Stored agreements and charters can have these. No digest covers them. */
+const REMOVED_FIELDS = ['learning.inRounds', 'code.completeRounds'];
+
+/** `unknownFields` of a spec that an earlier release may have written. */
+export const storedUnknownFields = (spec: unknown): readonly string[] =>
+  unknownFields(spec).filter((path) => !REMOVED_FIELDS.includes(path));
+
 /**
  * Parses a spec that another release may have written, or says which field this release does not understand.
  * @param requires paths of the fields that must not be dropped. Default: all
@@ -58,7 +65,7 @@ export function readSpec(
   requires?: readonly string[],
 ): { readonly spec: ModelSpec; readonly problem?: never } | { readonly spec?: never; readonly problem: string } {
   const isRequired = (path: string): boolean => requires?.some((one) => `${one}.`.startsWith(`${path}.`)) ?? true;
-  const unknown = unknownFields(given).find(isRequired);
+  const unknown = storedUnknownFields(given).find(isRequired);
   if (unknown !== undefined) return { problem: `${unknown.slice(0, 200)} is unknown to this release` };
   const parsed = ModelSpec.safeParse(given);
   if (parsed.success) return { spec: parsed.data };

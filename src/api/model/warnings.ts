@@ -4,7 +4,6 @@ import { hasCommonRounds } from './common-rounds.ts';
 import { isTrained, ONLY_OWN_DATA } from './data.ts';
 import { EXPLICIT_PATHS } from './defaults/encoding.ts';
 import { LEARNING_RATES } from './defaults/settings.ts';
-import { fieldAgainstRounds } from './learning.ts';
 import { type ModelSpec, WrittenSpec } from './model.ts';
 
 const OPTIMIZER = 'learning.optimizer';
@@ -79,8 +78,7 @@ function inOptimizer({ architecture, learning: { optimizer } }: ModelSpec): Unus
 }
 
 function inGossip(spec: ModelSpec): readonly Unused[] {
-  const { strategy, inRounds, privacy, pace, audit } = spec.learning;
-  const againstRounds = inRounds === true ? fieldAgainstRounds(spec) : undefined;
+  const { strategy, privacy, pace, audit } = spec.learning;
   const hasAggregator = strategy === 'federated' || strategy === 'grouped';
   return [
     [
@@ -92,7 +90,6 @@ function inGossip(spec: ModelSpec): readonly Unused[] {
       ],
     ],
     ['with learning.audit', [pace === 'adaptive' && audit !== undefined && 'learning.pace']],
-    [`with ${againstRounds}`, [againstRounds !== undefined && 'learning.inRounds']],
     ['with learning.privacy, whose samplingRate replaces it', [privacy !== undefined && 'learning.batchSize']],
   ];
 }
@@ -103,7 +100,7 @@ function inCommonRounds(spec: ModelSpec): readonly Unused[] {
   return [
     [
       'in common rounds, where each round averages the weights of all',
-      ['learning.merge', 'learning.mergeLimit', 'learning.peers', 'learning.fanout', 'code.completeRounds'],
+      ['learning.merge', 'learning.mergeLimit', 'learning.peers', 'learning.fanout'],
     ],
     [
       'with learning.secureSum, whose masks have 32 bits',

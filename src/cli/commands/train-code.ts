@@ -2,8 +2,8 @@
 import { totalmem } from 'node:os';
 import {
   DEFAULT_NETWORK,
-  hasCommonRounds,
   hasSecureSum,
+  MAX_ROUND_VOTERS,
   type Model,
   type ModelCode,
   type Runtime,
@@ -21,7 +21,6 @@ import { quoted } from '../../client/repeated-flags.ts';
 import { changeSpec, createModel, type WrittenModel } from '../../client/train/write-model.ts';
 import type { PackedUpload } from '../../client/upload/pack.ts';
 import { keyOf } from '../../lib/kube/index.ts';
-import { checkRoundsFlag, type RoundsFlags, roundsInFleet } from '../common-rounds/choice.ts';
 import { readOwners } from '../common-rounds/owners.ts';
 import type { ClusterFlags, OutputFlags } from '../flags.ts';
 import type { Io } from '../io.ts';
@@ -95,14 +94,13 @@ interface Run extends PreparedCode {
   readonly kept: readonly string[];
 }
 
-const storingSpecOf = (earlier: Model | undefined, { commonRounds }: RoundsFlags): StoringSpec =>
-  (earlier && specOf(earlier)) ?? { versions: {}, learning: commonRounds === false ? {} : { commonRounds: {} } };
+const storingSpecOf = (earlier: Model | undefined): StoringSpec => earlier?.spec ?? { versions: {} };
 
 /** The size of a script's model is not known before it runs. A new fleet is that for a pretrained model, which holds the largest one. */
-const sizesOf = ({ packed, weights, earlier, settings }: Run) => ({
+const sizesOf = ({ packed, weights, earlier }: Run) => ({
   bytes: packed.bytes,
   isPretrained: true,
-  needs: weights === undefined ? undefined : needsOfCode(weights, storingSpecOf(earlier, settings)),
+  needs: weights === undefined ? undefined : needsOfCode(weights, storingSpecOf(earlier)),
   machineBytes: totalmem(),
 });
 
@@ -125,7 +123,6 @@ async function prepareRun(found: CodeSource, given: TrainCodeFlags, io: Io): Pro
   const earlier = cluster.isNew || flags.dryRun ? undefined : await findModel(cluster, settings.name, io);
   const before = earlier && codeToContinue(earlier, settings.network);
   if (earlier !== undefined && isAgreedCode(earlier)) checkAgreedFlags(earlier, flags);
-  if (earlier !== undefined) checkRoundsFlag(earlier, flags);
   checkPrivacyFlag(earlier, flags);
   const source = await withRoot(found, {
     given: flags.root,
@@ -135,10 +132,9 @@ async function prepareRun(found: CodeSource, given: TrainCodeFlags, io: Io): Pro
   });
   if (flags.best !== undefined && given.best === undefined)
     detail('note', printable(`More ${given.loss} is better, so --loss counts as --best ${bestText(flags.best)}`), io);
-  const commonRounds = earlier === undefined ? flags.commonRounds !== false : hasCommonRounds(specOf(earlier));
   const needsPython = isLocal || flags.python !== undefined;
   const chosen = needsPython ? await choosePython(flags.python, earlierPython(before), io) : undefined;
-  const rounds = { commonRounds, secureSum: earlier !== undefined && hasSecureSum(earlier.spec) };
+  const rounds = { secureSum: earlier !== undefined && hasSecureSum(earlier.spec) };
   const prepared = await prepareCode(source, chosen?.python, { ...withEarlierFlags(before, flags), ...rounds }, io);
   const scriptArguments = flags.scriptArguments ?? earlierArguments(source, before);
   const localPython = isLocal ? chosen?.python : undefined;
@@ -163,11 +159,9 @@ async function printModel(run: Run, io: Io): Promise<void> {
   const choice = isLocal ? await fleetOfDryRun(settings, async () => sizesOf(run), io) : undefined;
   const network = choice?.network ?? settings.network ?? DEFAULT_NETWORK;
   const validators = settings.validators ?? choice?.validators;
-  const { commonRounds } = roundsInFleet(settings, validators);
   const model = newCodeModel({
     ...settings,
     nodeConfig: namedForDryRun(settings),
-    commonRounds,
     network,
     validators,
     runtime,
@@ -245,12 +239,12 @@ async function writeModel(connection: Connection, run: Run, io: Io): Promise<Wri
   const lacking = own ? fleetsWithout(listed, network, own) : [];
   const others = listed.fleets.filter((one) => !lacking.includes(one));
   const runtime = chooseRuntime({ ...listed, fleets: others }, network, wanted, { ...buildCommands(image), where });
-  const { commonRounds, notes } = roundsInFleet(settings, validators);
+  if (earlier === undefined) checkMembers(validators);
   if (weights !== undefined)
     checkRoom(listed, {
       network,
       weights,
-      needs: needsOfCode(weights, storingSpecOf(earlier, { commonRounds }), validators),
+      needs: needsOfCode(weights, storingSpecOf(earlier), validators),
       where,
     });
   if (earlier !== undefined) await readyToTrain(connection, earlier, io);
@@ -259,7 +253,6 @@ async function writeModel(connection: Connection, run: Run, io: Io): Promise<Wri
   const options = { ...settings, namespace, network, validators, ...ofCode };
   detail('model', `${settings.name} ${before === undefined ? 'is new' : continuationText(before, packed)}`, io);
   if (isAgreedCode(earlier)) detail('note', AGREED_NOTE, io);
-  if (earlier === undefined) for (const note of notes) detail('note', note, io);
   if (kept.length > 0) detail('note', printable(`The Model keeps ${kept.join(' ')}`), io);
   const losesGate = earlier !== undefined && endsGate(earlier, settings.best);
   if (losesGate) detail('note', 'The Model loses its gate, which compares losses and would overrule --best.', io);
@@ -273,8 +266,17 @@ async function writeModel(connection: Connection, run: Run, io: Io): Promise<Wri
   if (fleet !== undefined) await applyManifest(client, [fleet], namespace);
   for (const one of lacking) if (own !== undefined) await addRuntime(connection, one, own);
   const changes = { ...codeChanges(options, before), ...(losesGate && { serving: { gate: null } }) };
-  if (earlier === undefined) return createModel(client, newCodeModel({ ...options, commonRounds }));
+  if (earlier === undefined) return createModel(client, newCodeModel(options));
   return changeSpec(client, earlier, { ...changes, ...firstLocalFields(earlier, validators, settings.gate) });
+}
+
+/** @throws CommandError */
+function checkMembers(validators: number): void {
+  if (validators > MAX_ROUND_VOTERS)
+    throw usageError(
+      `Up to ${MAX_ROUND_VOTERS} validators can train code together, and the network has ${validators}.`,
+      'Choose a smaller --network, or print the Model with --dry-run and give it a learning.validatorSelector.',
+    );
 }
 
 function continuationText({ upload }: ModelCode, packed: PackedUpload): string {

@@ -1,5 +1,5 @@
 /** The flags that take common rounds from a new Model, or add a secure sum to them. Existing Models keep what they have. Pure. */
-import { fieldAt, hasCommonRounds, MAX_ROUND_VOTERS, type Model, specOf, withValue } from '../../api/index.ts';
+import { fieldAt, withValue } from '../../api/index.ts';
 import { usageError } from '../../client/errors.ts';
 import { isRecord } from '../../lib/base/index.ts';
 import type { ManifestObject } from '../up/manifest.ts';
@@ -10,34 +10,11 @@ const SKIP_FIELD = 'learning.skipAbsentOwners';
 
 type Spec = Readonly<Record<string, unknown>>;
 
-export interface RoundsFlags {
+export interface SumFlags {
   /** False with --no-common-rounds. */
   readonly commonRounds?: boolean;
-}
-
-export interface SumFlags extends RoundsFlags {
   readonly secureSum?: boolean;
   readonly skipAbsentOwners?: boolean;
-}
-
-/** For a new Model with code in one fleet. The notes say why it does not get the default. */
-export function roundsInFleet(
-  flags: RoundsFlags,
-  validators = 0,
-): { readonly commonRounds: boolean; readonly notes: readonly string[] } {
-  if (flags.commonRounds === false) return { commonRounds: false, notes: [] };
-  if (validators <= MAX_ROUND_VOTERS) return { commonRounds: true, notes: [] };
-  const note = `With more than ${MAX_ROUND_VOTERS} validators, the Model gets no common rounds: each validator decides alone which weights it merges.`;
-  return { commonRounds: false, notes: [note] };
-}
-
-/** @throws CommandError if the flag cannot have its effect */
-export function checkRoundsFlag(model: Model, flags: RoundsFlags): void {
-  if (flags.commonRounds !== false || !hasCommonRounds(specOf(model))) return;
-  throw usageError(
-    `The Model ${model.metadata.name} has common rounds, which cannot be removed.`,
-    'Leave out --no-common-rounds, or choose another --name.',
-  );
 }
 
 /**
@@ -50,6 +27,8 @@ export function withRoundsFlags(manifest: ManifestObject, flags: SumFlags): Mani
     flags.skipAbsentOwners === true ? withFlag(manifest.spec, SKIP_FIELD, '--skip-absent-owners') : manifest.spec;
   if (flags.secureSum === true) return { ...manifest, spec: withSum(given) };
   if (flags.commonRounds !== false) return { ...manifest, spec: given };
+  if (fieldAt(given, 'code') !== undefined)
+    throw usageError('Code always trains in common rounds.', 'Leave out --no-common-rounds.');
   if (fieldAt(given, FIELD) !== undefined)
     throw usageError(`The Model sets ${FIELD}.`, 'Remove that, or leave out --no-common-rounds.');
   return { ...manifest, spec: withValue(given, 'learning.strategy', fieldAt(given, 'learning.strategy') ?? 'gossip') };

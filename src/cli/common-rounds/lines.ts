@@ -2,7 +2,9 @@
 import {
   bestRoundLines,
   commonRoundsText,
+  hasCommonRounds,
   hasSecureSum,
+  isAsynchronous,
   isCalibrated,
   type Model,
   type ModelSpec,
@@ -17,7 +19,7 @@ import { commonResultLines, misfitWarnings, withAbsent } from './result.ts';
 /** What an owner should know before it signs, by heading. */
 export function reviewRows(spec: ModelSpec, owners: number): Readonly<Record<string, string>> {
   const { commonRounds, privacy } = spec.learning;
-  if (commonRounds === undefined) return {};
+  if (!hasCommonRounds(spec)) return {};
   const percent = (share: number): string => `${Number((100 * share).toFixed(1))} %`;
   const byRows = weighsByRows(spec);
   const calibrates = isCalibrated(spec);
@@ -37,7 +39,9 @@ export function reviewRows(spec: ModelSpec, owners: number): Readonly<Record<str
   }
   const losses = `your losses on ${privacy === undefined ? 'your' : 'the public'} validation rows${calibrates ? ', with the temperature that suits them' : ''}`;
   return {
-    rounds: 'common: all owners get the same model. Each needs release 0.6.0 or later',
+    rounds: isAsynchronous(spec)
+      ? 'common and asynchronous: all owners get the same model, and the last change of a slow one stands in'
+      : 'common: all owners get the same model. Each needs release 0.6.0 or later',
     share: byRows
       ? `by the rows that each owner claims; at most ${percent(maxShareOf(commonRounds, owners))} for one (learning.commonRounds.maxShare)`
       : `${percent(1 / owners)} for each owner`,

@@ -1,9 +1,8 @@
-/** Refuses an agreement whose owners could not reach each other as its models need. Pure. See ADR 137. */
-import { hasCommonRounds, ModelSpec } from '../../api/index.ts';
+/** Refuses an agreement whose owners could not reach each other. Pure. See ADR 137. */
 import { failed } from '../../client/errors.ts';
-import { type AgreedModel, type Agreement, fromAgreed } from '../../network/joint/index.ts';
+import type { Agreement } from '../../network/joint/index.ts';
 
-type Parties = Pick<Agreement, 'owners' | 'models'>;
+type Parties = Pick<Agreement, 'owners'>;
 
 const NEW_CARD = 'a new card from `murmur network init` with --expose or --address';
 
@@ -22,21 +21,7 @@ export function checkAddresses(agreement: Parties, current: Parties | undefined)
       `One of them needs ${NEW_CARD}. Propose again with it.`,
     );
   }
-  const haveDialled = dialling.every((owner) => before.includes(owner));
-  const kept = haveDialled ? (current?.models ?? []).filter(needsAllConnections) : [];
-  const model = agreement.models.find((one) => needsAllConnections(one) && !kept.some(({ uid }) => uid === one.uid));
-  if (model === undefined) return;
-  throw failed(
-    `The owners ${dialling.join(', ')} only dial out, but the code of model ${model.name} needs a connection between every two owners.`,
-    `Set learning.commonRounds: {} in the Model, and propose again. Otherwise all but one of them need ${NEW_CARD}.`,
-  );
 }
 
 const diallingOwners = ({ owners }: Parties): readonly string[] =>
   owners.flatMap(({ owner, seats }) => (seats.every(({ addresses }) => addresses.length === 0) ? owner : []));
-
-/** Without common rounds, nobody passes on the weights of code, so owners would compute different averages. */
-function needsAllConnections(model: AgreedModel): boolean {
-  const spec = ModelSpec.safeParse(fromAgreed(model.spec)).data;
-  return spec?.code !== undefined && !hasCommonRounds(spec);
-}

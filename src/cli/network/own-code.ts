@@ -67,8 +67,7 @@ export async function checkOwnCode(model: AgreedModel, source: CodeSource, flags
   const privacy = learning.privacy && flagOfPrivacy(learning.privacy);
   const agreed = defined({ rounds: code?.rounds, best: code?.best, localSteps: learning.localSteps, privacy });
   const secureSum = learning.secureSum === true;
-  const commonRounds = learning.commonRounds !== undefined;
-  const { tensors } = await startHere(source, { ...withScoreAsBest(flags), ...agreed, commonRounds, secureSum }, io, {
+  const { tensors } = await startHere(source, { ...withScoreAsBest(flags), ...agreed, secureSum }, io, {
     agreed: code?.tensors,
   });
   const difference = code?.tensors && tensorsDifference(code.tensors, tensors);

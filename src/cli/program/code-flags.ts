@@ -88,7 +88,6 @@ export const withCode = (command: Command): Command =>
     .option('--round-timeout <duration>', 'how long one round or evaluation may take (default: 30 min)', readDuration)
     .option('--asynchronous', 'a round does not wait for a slow site, whose last change stands in')
     .option('--bits <count>', 'bits for each weight that a round sends: 32 (exact, the default), 8 or 4', readBits)
-    .option('--no-common-rounds', 'in a new Model, each validator decides alone which weights it merges')
     .option('--runtime <name>', 'runtime of the fleet (default: the only one with allowCode)')
     .option(
       '--python <program>',

@@ -39,7 +39,7 @@ export const withAgreedCode = (command: Command): Command =>
     withBest(
       withOwnCode(
         command
-          .option('--no-common-rounds', 'each owner merges and chooses alone')
+          .option('--no-common-rounds', 'with data: each owner merges and chooses alone')
           .option('--min-rows <count>', 'rows that each owner needs (default: 30, or more with privacy)', readCount),
       ),
     ),

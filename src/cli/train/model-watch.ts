@@ -68,7 +68,7 @@ export class ModelWatch {
    * Ends once no new stage has been reached for `timeout` milliseconds.
    * @throws CommandError if the Model is deleted, gets other data or code, is cut short, or gets no version because validators reject each other
    */
-  async *looks({ client, namespace, where }: Connection, timeout: number): AsyncGenerator<Look, void> {
+  async *looks({ client, namespace }: Connection, timeout: number): AsyncGenerator<Look, void> {
     const io = this.#io;
     const notes = new WaitNotes({ now: io.now, note: this.#report.note });
     let last: Model | undefined;
@@ -86,18 +86,16 @@ export class ModelWatch {
         continue;
       }
       last = model;
-      if (this.#isHopeless(model)) throw rejectionError(model, where);
+      if (this.#isHopeless(model)) throw rejectionError(model);
       checkNotCutShort(model);
       this.#seeWait(model);
       const nodes = listed.nodes.filter(({ spec }) => spec.network === model.spec.network && !isServer({ spec }));
       yield { model, listed, state: fleetState({ models: [model], nodes, fleets: [], shards: [] }, now) };
     }
-    if (hasRejections(last)) throw rejectionError(last, where);
+    if (hasRejections(last)) throw rejectionError(last);
   }
 
-  /** A run of code has an end of its own, which is awaited. */
   #isHopeless(model: Model): boolean {
-    if (model.spec.code !== undefined) return model.status?.code?.uncertified === true;
     const now = this.#io.now();
     this.#deadlockedAt = isDeadlocked(model) ? (this.#deadlockedAt ?? now) : undefined;
     return now - (this.#deadlockedAt ?? now) >= DEADLOCK_MS;

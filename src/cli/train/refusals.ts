@@ -16,12 +16,9 @@ export const isDeadlocked = (model: Model): boolean =>
 export const hasRejections = (model: Model | undefined): model is Model =>
   model?.status?.refusals?.some(({ versions }) => versions > 0) === true;
 
-/** The Model is kept, since its status and its earlier versions are of use. @param where the flags that name the cluster */
-export function rejectionError({ metadata: { name }, status }: Model, where: string): CommandError {
-  const who = refusalsText(status?.refusals ?? []);
-  if (status?.code?.uncertified !== true)
-    return failed(`The Model ${name} gets no new version. ${who} It keeps running.`, REFUSALS_FIX);
-  const earlier =
-    status.version === undefined ? '' : ` Its earlier versions are kept: murmur versions ${name} ${where}`;
-  return failed(`The run of ${name} has ended, but its result could not be certified. ${who}${earlier}`, REFUSALS_FIX);
-}
+/** The Model is kept, since its status and its earlier versions are of use. */
+export const rejectionError = ({ metadata: { name }, status }: Model): CommandError =>
+  failed(
+    `The Model ${name} gets no new version. ${refusalsText(status?.refusals ?? [])} It keeps running.`,
+    REFUSALS_FIX,
+  );

@@ -1,5 +1,5 @@
 /** Finds the version that was asked for, or the one that answers predictions, and the proof that it is certified. */
-import { dataOf, isJudgedLocally, servingPolicyOf } from '../../api/index.ts';
+import { dataOf, isGossipCode, isJudgedLocally, servingPolicyOf } from '../../api/index.ts';
 import { bestVersionOf, parseBlockCid } from '../../network/chunks/index.ts';
 import { isWithdrawn, restoredPointsOf, vouchedVersions } from '../../network/membership/index.ts';
 import type { Certificate } from '../../network/trust/index.ts';
@@ -65,7 +65,9 @@ export async function chooseVersion(
 async function byRole(role: 'best' | 'latest', from: AskOptions, context: PullContext): Promise<VerifiedVersion> {
   const { spec } = from.model;
   const chosen =
-    role === 'best' && isJudgedLocally({ ...spec, data: dataOf(spec) }) ? await findChosen(from) : undefined;
+    role === 'best' && (isJudgedLocally({ ...spec, data: dataOf(spec) }) || isGossipCode(spec))
+      ? await findChosen(from)
+      : undefined;
   if (chosen !== undefined) return byCid(chosen, from, context);
   const answers = await findCertificate(from);
   const newest = await newestOf(answers, from, context);

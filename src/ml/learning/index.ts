@@ -54,7 +54,6 @@ export { rowsAt, type ScoredRows } from './task/scored-rows.ts';
 export { type ClassScores, type Scores, scoresOf } from './task/scores.ts';
 export { checkData } from './thread/check-data.ts';
 export { CheckpointStore } from './thread/checkpoint.ts';
-export { numbersOfFrame } from './thread/code/round-frame.ts';
 export { checkSameTensors, firstDifferentTensor } from './thread/code/same-tensors.ts';
 export { repeatOffline } from './thread/features/audits/repeat-offline.ts';
 export type { RoundHost } from './thread/features/workers/operations.ts';

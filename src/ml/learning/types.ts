@@ -101,8 +101,6 @@ export interface Updated {
   readonly rows?: number;
   /** With `code`: the number of rounds of the run, if it is known. */
   readonly rounds?: number;
-  /** With `code`: this update was the last round of the local code. */
-  readonly isLast?: true;
   /** With `code` in common rounds: the code had nothing left to train, so there are no weights to offer. */
   readonly isEmpty?: true;
 }
@@ -114,8 +112,6 @@ export interface Sender {
   readonly peer?: string;
   /** 0..1: how far to move towards its model. */
   readonly trust: number;
-  /** 0..1: the share of its model in the merged one, where the caller averages several. Default: as `learning.merge` says. */
-  readonly share?: number;
   /** Ages of the model that the other validators report; without any, every age is believed. See believable-age.ts. */
   readonly ages?: readonly number[];
   /** Present if it is a seat of another owner. Then `ages` does not count, but the highest age that is proven. */

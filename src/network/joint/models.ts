@@ -11,6 +11,7 @@ import {
   type Place,
   readSpec,
   specOf,
+  storedUnknownFields,
   unknownFields,
   urlsOf,
   type WrittenModel,
@@ -62,15 +63,15 @@ export function manifestProblems(manifest: Manifest, place: Place = 'agreement')
   if (error !== undefined) return shown(issuesOf(error));
   // Parsing drops unknown fields, which are mostly typing errors.
   return [
-    ...shown(unknownIn(manifest.spec)),
+    ...shown(asUnknown(unknownFields(manifest.spec))),
     ...modelProblems(agreedSpecOf(manifest.spec, place, manifest.metadata).spec, place),
   ];
 }
 
 const issuesOf = ({ issues }: ZodError): readonly string[] =>
   issues.map(({ path, message }) => `${path.map(String).join('.') || 'spec'}: ${message}`);
-const unknownIn = (spec: unknown): readonly string[] =>
-  unknownFields(spec).map((path) => `${path} is unknown to this release: remove it, or upgrade.`);
+const asUnknown = (paths: readonly string[]): readonly string[] =>
+  paths.map((path) => `${path} is unknown to this release: remove it, or upgrade.`);
 const shown = (problems: readonly string[]): string[] =>
   problems.slice(0, 16).map((problem) => printable(problem.slice(0, 400)));
 
@@ -80,7 +81,7 @@ function problemsOf(given: unknown, spec: ModelSpec, place: Place): readonly str
   const { hub, revision = '' } = spec.architecture.pretrained ?? {};
   const weights = leastWeights(spec.architecture);
   return [
-    ...unknownIn(given),
+    ...asUnknown(storedUnknownFields(given)),
     ...FORBIDDEN_FIELDS.filter(({ path }) => isSet(path)).map(
       ({ path, instead = 'remove it' }) =>
         `${path} cannot be used in ${within}: ${place === 'job' ? instead.split(', or ')[0] : instead}.`,

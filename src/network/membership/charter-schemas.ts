@@ -171,7 +171,6 @@ export const modelsSchema = z
         .object({
           tokenDigest: keyDigest,
           isFinished: z.literal(true).exactOptional(),
-          best: z.object({ version: cidText, age: count }).exactOptional(),
           predictors: z
             .array(
               z.object({

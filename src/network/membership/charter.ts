@@ -115,8 +115,6 @@ export interface CharterModel {
     readonly tokenDigest: string;
     /** The last version of the present spec is certified, so no training pod will come. */
     readonly isFinished?: true;
-    /** The best version of the finished run. Validators that join later have no code to compare versions with. */
-    readonly best?: { readonly version: string; readonly age: number };
     /** As `status.code.predictors`, with the CID of each upload. */
     readonly predictors?: readonly { readonly id: string; readonly upload?: string; readonly isRunning?: true }[];
   };

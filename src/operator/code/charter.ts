@@ -25,7 +25,5 @@ export function charteredCode(model: Model): Omit<NonNullable<CharterModel['code
     ...(isRunning && { isRunning }),
   }));
   const served = predictors && { predictors };
-  if (!isFinished(model)) return { ...served };
-  const best = model.status?.bestVersion;
-  return { ...served, isFinished: true, ...(best && { best: { version: best.cid, age: best.age } }) };
+  return { ...served, ...(isFinished(model) && { isFinished: true }) };
 }

@@ -3,7 +3,6 @@
 import { type ModelStatus, REASONS } from '../../api/index.ts';
 import type { Findings } from '../model/findings.ts';
 import { EARLY_STOPPED, isEarlyStopped } from '../model/improving.ts';
-import { uncertifiedCondition } from '../model/refusals-status.ts';
 import { effectiveSpec } from '../objects/effective-spec.ts';
 import { type DesiredCondition, falseCondition } from '../reconcile/conditions.ts';
 import { isBudgetSpent } from './run.ts';
@@ -21,7 +20,6 @@ const MESSAGES = {
 } as const;
 
 export function endCondition(code: CodeStatus, found: Findings): DesiredCondition {
-  if (code.uncertified === true) return uncertifiedCondition('Learning', found);
   const reason = whyEnded(code, found);
   const { leftOut = [] } = code;
   const without =

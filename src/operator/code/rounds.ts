@@ -1,11 +1,10 @@
 /** How many rounds the code of a Model has trained, in the present run and in earlier ones. Pure. */
 
-import { hasCommonRounds, MAX_EARLIER_RUNS, type ModelStatus } from '../../api/index.ts';
+import { MAX_EARLIER_RUNS, type ModelStatus } from '../../api/index.ts';
 import { defined } from '../../lib/base/index.ts';
 import type { ModelReport } from '../../network/overlay/index.ts';
 import type { Model } from '../kinds.ts';
 import { observedTrainingOf } from '../model/observed-training.ts';
-import { effectiveSpec } from '../objects/effective-spec.ts';
 
 type RoundsStatus = Pick<NonNullable<ModelStatus['code']>, 'rounds' | 'round' | 'firstAge' | 'earlierRuns'>;
 
@@ -23,14 +22,10 @@ export function roundsStatus(model: Model, reports: readonly ModelReport[]): Rou
   const joined = reports.filter((report) => report.firstAge !== undefined);
   const firstAge = highest(joined.map((report) => report.firstAge)) ?? kept?.firstAge;
   const isSameRun = firstAge === kept?.firstAge;
-  const trained = joined.map(({ age, commonRounds }) =>
-    hasCommonRounds(effectiveSpec(model)) ? (commonRounds?.round ?? 0) : Math.max(0, age - (firstAge ?? 0)),
-  );
+  const trained = joined.map(({ commonRounds }) => commonRounds?.round ?? 0);
   const round = highest([...trained, isSameRun ? kept?.round : undefined]);
   const earlierRuns = isChanged || !isSameRun ? withRecordedRun(model.status) : recorded?.earlierRuns;
-  // Only the ages of common rounds are exact, so that they show a run that had more rounds than its spec now asks for.
-  const most = hasCommonRounds(effectiveSpec(model)) ? undefined : rounds;
-  return defined({ rounds, round: round && Math.min(round, most ?? round), firstAge, earlierRuns });
+  return defined({ rounds, round, firstAge, earlierRuns });
 }
 
 /** Adds the run that the status shows to the earlier ones, if it has a version of its own. */

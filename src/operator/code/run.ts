@@ -1,6 +1,5 @@
 /** Whether the run of a Model's code is over. Pure. */
 import { findCondition, MAX_LEFT_OUT, type ModelStatus, REASONS } from '../../api/index.ts';
-import type { ModelReport } from '../../network/overlay/index.ts';
 import type { Model } from '../kinds.ts';
 import { lacksChunks } from '../model/lost-conditions.ts';
 import { observedTrainingOf } from '../model/observed-training.ts';
@@ -36,6 +35,8 @@ export const isBudgetSpent = ({ spec, status }: Model): boolean =>
 /** Without steps, other code or more rounds begin no other run. */
 function isRecordedAsFinished(model: Model): boolean {
   const finished = model.status?.code?.finished;
+  // A stored run of gossip may have ended without its last version. It goes on.
+  if (findCondition(model, 'Learning')?.reason === REASONS.VersionsRejected) return false;
   return finished === runDigest(model) || (finished !== undefined && isBudgetSpent(model));
 }
 
@@ -44,7 +45,7 @@ const isUntrained = ({ status }: Model): boolean => status?.commonRounds?.endedU
 
 /** Whether the status records that the last version of the present spec is certified, and that version is not lost; or that it never will be. */
 export const isFinished = (model: Model): boolean =>
-  (isRecordedAsFinished(model) && (model.status?.code?.uncertified === true || hasResult(model))) ||
+  (isRecordedAsFinished(model) && hasResult(model)) ||
   (isUntrained(model) && model.status?.code?.finished === runDigest(model));
 
 /** The next `status.code`. A run stays finished while validators restart or join, whatever they report. */
@@ -53,16 +54,12 @@ export function codeStatus(world: RunWorld): CodeStatus {
   const reports = currentReports(world).map(({ report }) => report);
   const rounds = { ...roundsStatus(model, reports), ...sitesStatus(world) };
   const leftOut = isFinished(model) ? (model.status?.code?.leftOut ?? []) : leftOutAtEnd(world);
-  const uncertified = isFinished(model) ? model.status?.code?.uncertified === true : haveGivenUp(reports);
-  const awaitsVersion = !uncertified && !isUntrained(model) && (!hasResult(model) || needsNewVersion(world));
+  const awaitsVersion = !isUntrained(model) && (!hasResult(model) || needsNewVersion(world));
   if (leftOut === undefined || awaitsVersion) return rounds;
-  const limited = isFinished(model) ? (model.status?.code?.limited ?? []) : limitedAtEnd(world);
   return {
     ...rounds,
     finished: runDigest(model),
-    ...(uncertified && { uncertified }),
     ...(leftOut.length > 0 && { leftOut }),
-    ...(limited.length > 0 && { limited }),
   };
 }
 
@@ -76,25 +73,13 @@ function sitesStatus(world: RunWorld): Pick<CodeStatus, 'sites'> {
   return sites.length > 0 ? { sites } : {};
 }
 
-/** One that has ended the run knows its certificate, which the others will get too. */
-const haveGivenUp = (reports: readonly ModelReport[]): boolean =>
-  reports.some(({ dispute }) => dispute?.hasGivenUp) && !reports.some(({ hasEnded }) => hasEnded);
-
-const limitedAtEnd = (world: RunWorld): string[] =>
-  currentReports(world)
-    .flatMap(({ node, report }) => (report.areRowsLimited ? [node] : []))
-    .sort()
-    .slice(0, MAX_LEFT_OUT);
-
 /**
  * A run ends when a quorum has ended it, and no other validator is still at work. One that is silent or has a problem, such as a pod that is
  * never scheduled, must not make the others keep their GPUs.
  * @returns the names of those that have not ended it; undefined while the run goes on
  */
 function leftOutAtEnd(world: RunWorld): string[] | undefined {
-  const ended = currentReports(world).filter(
-    ({ report }) => report.hasEnded || report.dispute?.hasGivenUp || report.commonRounds?.endedUntrained,
-  );
+  const ended = currentReports(world).filter(({ report }) => report.hasEnded || report.commonRounds?.endedUntrained);
   const others = world.learners
     .filter(counts)
     .map(({ node }) => node)

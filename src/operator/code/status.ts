@@ -4,7 +4,6 @@ import { withEarlyEnd } from '../model/common-rounds-status.ts';
 import type { Findings } from '../model/findings.ts';
 import { whyNothingToPull } from '../model/lost-conditions.ts';
 import type { ModelPart } from '../model/part.ts';
-import { uncertifiedCondition } from '../model/refusals-status.ts';
 import { counts, type RecentReport } from '../model/world.ts';
 import { longestRoundMs } from '../objects/effective-spec.ts';
 import { evictionWarning } from '../queue/standing.ts';
@@ -91,7 +90,6 @@ function whyNotReproduced({ sites }: ReturnType<typeof codeStatus>): DesiredCond
 
 function whyEndedWithoutVersion(code: ReturnType<typeof codeStatus>, found: Findings): DesiredCondition | undefined {
   if (code.finished === undefined || found.versions.version !== undefined) return undefined;
-  if (code.uncertified) return uncertifiedCondition('Ready', found);
   const end = found.commonRounds?.endedUntrained && withEarlyEnd(endCondition(code, found), found);
   return end ? { ...end, type: 'Ready' } : undefined;
 }

@@ -57,7 +57,7 @@ export function modelConditions(
     ...kstatusOf(ready),
     heldOutCondition(found, found.reports),
     backupCondition(found),
-    cooperatingCondition(found, parts.find((part) => part.status?.code)?.status?.code),
+    cooperatingCondition(found),
   ].filter((one) => one !== undefined);
 }
 

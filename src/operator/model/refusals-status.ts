@@ -2,7 +2,6 @@
 import {
   findCondition,
   gravestRefusals,
-  type ModelStatus,
   type PeerRefusal,
   REASONS,
   REFUSALS_FIX,
@@ -15,33 +14,15 @@ import { currentReports, type Reported } from './world.ts';
 const isStatusCurrent = ({ model }: Reported): boolean =>
   isPresentTraining(model, model.status?.observedTraining?.generation);
 
-/** Validators count in memory. What a run of code has left out stays true of its result, so the status keeps it through their restarts. */
+/** What is recorded stays while no validator reports. */
 export function refusalsOf(world: Reported): PeerRefusal[] {
-  const { spec, status } = world.model;
   const reports = currentReports(world);
-  const recorded = isStatusCurrent(world) ? (status?.refusals ?? []) : [];
-  if (reports.length === 0) return recorded;
-  const reported = reports.flatMap(({ report }) => report.dispute?.refusals ?? []);
-  if (spec.code === undefined) return gravestRefusals(reported);
-  if (status?.code?.uncertified === true) return gravestRefusals([...reported, ...recorded]);
-  const isOver = status?.code?.finished !== undefined;
-  const kept = recorded.flatMap((one) =>
-    one.weights === 0 ? [] : { ...one, versions: 0, lasting: isOver && one.lasting },
-  );
-  return gravestRefusals([...reported, ...kept]);
+  if (reports.length > 0) return gravestRefusals(reports.flatMap(({ report }) => report.dispute?.refusals ?? []));
+  return isStatusCurrent(world) ? (world.model.status?.refusals ?? []) : [];
 }
 
-/** For a run of code that has ended without its last version. */
-export const uncertifiedCondition = (type: 'Ready' | 'Learning' | 'Cooperating', world: Reported): DesiredCondition =>
-  falseCondition(
-    type,
-    REASONS.VersionsRejected,
-    `The run has ended, but its result could not be certified. ${refusalsText(refusalsOf(world))} ${REFUSALS_FIX}`,
-  );
-
-/** A Model gets this condition when it is first False. @param code the next `status.code` */
-export function cooperatingCondition(world: Reported, code: ModelStatus['code']): DesiredCondition | undefined {
-  if (code?.uncertified === true) return uncertifiedCondition('Cooperating', world);
+/** A Model gets this condition when it is first False. */
+export function cooperatingCondition(world: Reported): DesiredCondition | undefined {
   const before = isStatusCurrent(world) ? findCondition(world.model, 'Cooperating') : undefined;
   const [reports, refusals] = [currentReports(world), refusalsOf(world)];
   const deadlocked = reports.filter(({ report }) => report.dispute?.isDeadlocked).length;

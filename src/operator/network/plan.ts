@@ -1,5 +1,13 @@
 import { createHash } from 'node:crypto';
-import { isBestChosen, isTrained, isVersionNumber, modelUid, PORTS, servingPolicyOf } from '../../api/index.ts';
+import {
+  isBestChosen,
+  isGossipCode,
+  isTrained,
+  isVersionNumber,
+  modelUid,
+  PORTS,
+  servingPolicyOf,
+} from '../../api/index.ts';
 import {
   type CharterModel,
   hasData,
@@ -187,7 +195,7 @@ function charterModel(model: Model, members: readonly Member[], apiKeys: ApiKeyD
   const labels = labelsOf(model);
   const certified = isTrained(model.spec) ? certifiedOf(model, members) : {};
   const spec = effectiveSpec(model);
-  const best = isBestChosen(spec, servingPolicyOf(spec)) ? model.status?.bestVersion : undefined;
+  const best = isBestChosen(spec, servingPolicyOf(spec)) || isGossipCode(spec) ? model.status?.bestVersion : undefined;
   return {
     uid,
     name,

@@ -17,7 +17,6 @@ export function hasPassedMilestone(
     ({ certified }) => certified !== undefined,
     ({ hasEnded }) => hasEnded === true,
     ({ commonRounds }) => commonRounds?.final === true,
-    ({ dispute }) => dispute?.hasGivenUp === true,
     ({ certified, best }) => certified !== undefined && best !== undefined && isPlateau(spec, certified.age, best),
   ];
   return milestones.some((isPassed) => isPassed(report) && !isPassed(before));

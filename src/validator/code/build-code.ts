@@ -1,6 +1,6 @@
 import path from 'node:path';
 import type { Gauge, Registry } from 'prom-client';
-import { hasCommonRounds, predictorIdOf, REASONS, type TrainingSpec } from '../../api/index.ts';
+import { predictorIdOf, REASONS, type TrainingSpec } from '../../api/index.ts';
 import { aborted, deepEqual, defined, systemClock } from '../../lib/base/index.ts';
 import { gauge } from '../../lib/metrics/index.ts';
 import { type LearnerInit, sha256OfJson, validationSha256Of } from '../../ml/learning/index.ts';
@@ -78,7 +78,7 @@ const programOf = ({ spec: { code } }: CharterModel): unknown => [
 
 /** Owners that have agreed on tensors share one digest, so the own code is added. */
 const runOf = (spec: TrainingSpec): string => {
-  const { rounds: _rounds, timeoutSeconds: _timeout, completeRounds: _complete, ...code } = spec.code ?? {};
+  const { rounds: _rounds, timeoutSeconds: _timeout, ...code } = spec.code ?? {};
   return sha256OfJson([validationSha256Of(spec), code]).slice(0, 16);
 };
 
@@ -161,7 +161,6 @@ export function buildCode(components: CodeComponents): Code {
     const known = defined({
       rounds,
       firstAge: task.run && (task.runs?.epochsFrom?.age ?? 0),
-      areRowsLimited: task.loop?.areRowsLimited || undefined,
       site: recordOf(model.uid)?.report,
       joinedCode:
         task.run && predicts !== undefined ? { id: predictorIdOf(task.run.sha256.data), predicts } : undefined,
@@ -219,11 +218,11 @@ export function buildCode(components: CodeComponents): Code {
           rooms.of(task.model),
           record && { name: options.name, record, monotonic: world.monotonic, takeSteps },
         );
-        const agreed = agreedCode(linked, code.tensors, hasCommonRounds(task.model.spec));
+        const agreed = agreedCode(linked, code.tensors);
         return next({ ...init, code: withFirstWeights(agreed, codeStart) });
       },
       async loaded({ spec }) {
-        // The others send their weights again once they know that the code has joined.
+        // The operator shows that the code has joined.
         if (spec.code !== undefined) events.emit('news');
       },
     },

@@ -1,8 +1,8 @@
 import {
   DEFAULT_CODE_TIMEOUT_SECONDS,
-  hasCommonRounds,
   hasSecureSum,
   isAsynchronous,
+  isGossipCode,
   type ModelCode,
   nodeConfigOf,
 } from '../../api/index.ts';
@@ -45,7 +45,6 @@ export function codeOverLink(
   site?: Site,
 ): TrainingCode {
   const { config = {}, rounds, loss, ignoreStrategy, timeoutSeconds = DEFAULT_CODE_TIMEOUT_SECONDS } = code;
-  const isCommon = hasCommonRounds(spec);
   const { privacy } = spec.learning;
   let finishes = false;
   // Figures of private rows would reach the others through votes and reports.
@@ -76,7 +75,7 @@ export function codeOverLink(
       const maxWeights = maxWeightsOf(room.now(slot.of));
       const settings = { seed: seedOfCode(uid), localSteps: spec.learning.localSteps, config, maxWeights };
       const choices = {
-        ...{ rounds, loss, ignoreStrategy, bestMetric: code.best?.metric, commonRounds: isCommon },
+        ...{ rounds, loss, ignoreStrategy, bestMetric: code.best?.metric, commonRounds: true },
         ...(hasSecureSum(spec) && { secureSum: true }),
         ...{ nodeConfig: nodeConfigOf(code, site?.name), maxOutputBytes: site && MAX_OUTPUT_BYTES },
         // Private code tells no number of rows, so it compares that itself.
@@ -87,7 +86,7 @@ export function codeOverLink(
       if (answer.tensors === undefined && result.weights) checkFit(result.weights);
       const tensors = weightsOf(answer, 'at its start');
       const { server, adapter, hasLocal, adopted } = result;
-      refuse(refusalOfMethod(result, code, isCommon, isAsynchronous(spec)) ?? refusalOfPrivacy(result, spec));
+      refuse(refusalOfMethod(result, code, isAsynchronous(spec)) ?? refusalOfPrivacy(result, spec));
       mayEvaluate ||= result.privacy?.publicEvaluation === true;
       if (server !== undefined)
         refuse(
@@ -98,8 +97,8 @@ export function codeOverLink(
         );
       finishes = result.finishes === true;
       site?.record.started(result);
-      // The versions of a Model without common rounds keep the description that release 0.5.0 gives them.
-      const method = isCommon ? defined({ server, adapter, hasLocal, adopted }) : undefined;
+      // The description of a run must stay, or its stored versions could not be compared with new ones.
+      const method = defined({ server, hasLocal, adopted, adapter: isGossipCode(spec) ? undefined : adapter });
       return {
         tensors,
         rounds: rounds ?? result.rounds ?? undefined,
@@ -122,18 +121,17 @@ export function codeOverLink(
       const tensors = weightsOf(answer, `in round ${round}`);
       refuse(refusalOfRows(answer.result, spec.data.minRows));
       const result = privacy === undefined ? answer.result : withoutFigures(answer.result);
-      // Only common rounds can weigh by zero rows.
-      const rows = result.rows === 0 && isCommon ? 0 : result.rows || undefined;
+      const rows = result.rows ?? undefined;
       site?.record.trained(round, result, trainingMetricsOf(result));
       if (!result.idle) site?.record.took(site.monotonic() - began);
-      const end = { isFinished: result.finished === true, isIdle: isCommon && result.idle === true };
+      const end = { isFinished: result.finished === true, isIdle: result.idle === true };
       return { tensors, rows, loss: result.loss ?? Number.NaN, ...end };
     },
     async evaluate(weights, round) {
       if (!mayEvaluate) return evaluationOf({});
       const { result } = await ask({ fields: { do: 'evaluate', round }, body: safetensorsParts(weights) });
       site?.record.evaluated(round, result);
-      return evaluationOf(result, code, isCommon);
+      return evaluationOf(result, code);
     },
     async judge(weights) {
       const { result, tensors } = await ask({

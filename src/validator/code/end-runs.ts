@@ -1,6 +1,5 @@
 /** Gives the code the result of its run, so that it can save its files before its pod is deleted. */
 import type { Logger } from 'pino';
-import { hasCommonRounds } from '../../api/index.ts';
 import { errorMessage } from '../../lib/base/index.ts';
 import type { RunEnd, Snapshot } from '../../ml/learning/index.ts';
 import type { CharterModel } from '../../network/membership/index.ts';
@@ -51,12 +50,12 @@ export class EndRuns {
     }
   }
 
-  async #end({ uid, spec }: CharterModel, signal: AbortSignal): Promise<void> {
+  async #end({ uid }: CharterModel, signal: AbortSignal): Promise<void> {
     const { tasks, stored, recordOf, onEnded } = this.#options;
     const [learner, record, cid] = [tasks.get(uid)?.learner, recordOf(uid), stored.candidate(uid)?.cid];
     if (learner === undefined || record === undefined || cid === undefined) return;
     const end = (weights: Snapshot): Promise<RunEnd> =>
-      learner.endRun(weights, hasCommonRounds(spec)).catch((error: unknown) => {
+      learner.endRun(weights).catch((error: unknown) => {
         const failures = (this.#failures.get(record) ?? 0) + 1;
         this.#failures.set(record, failures % MAX_ATTEMPTS);
         if (failures < MAX_ATTEMPTS || signal.aborted) throw error;

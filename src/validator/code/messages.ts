@@ -83,16 +83,15 @@ const numbersOf = ({ metrics }: Result): readonly (readonly [string, number])[] 
 
 /**
  * Metrics go into reports if they have a known name and its usual range. An accuracy in percent is one of the others, for example.
- * In common rounds, an evaluation that does not depend on the weights counts as none.
+ * An evaluation that does not depend on the weights counts as none.
  */
 export function evaluationOf(
   result: Result,
   { best }: Pick<ModelCode, 'best'> = {},
-  isCommon = false,
 ): CodeEvaluated | { readonly error: string } {
   const { error, loss, metrics, blind } = result;
   if (error !== undefined) return { error };
-  if (blind && isCommon) return { loss: undefined, metrics: {}, otherMetrics: {} };
+  if (blind) return { loss: undefined, metrics: {}, otherMetrics: {} };
   const given = numbersOf(result).filter(([name]) => name !== 'loss');
   const known: Metrics = Object.fromEntries(given.filter(([name, value]) => isKnown(name, value)));
   const others = given.filter(([name, value]) => !isKnown(name, value));
@@ -122,15 +121,12 @@ export function trainingMetricsOf(result: Result): Readonly<Record<string, numbe
 export function refusalOfMethod(
   { hasLocal, server, predicts }: Result,
   code: ModelCode,
-  isCommon: boolean,
-  isAsynchronous = false,
+  isAsynchronous: boolean,
 ): string | undefined {
   if (server && isAsynchronous)
     return 'A server optimizer would diverge with late changes. Use plain FedAvg, or train without --asynchronous (learning.commonRounds.asynchronous) under a new name.';
   if (hasLocal && predicts)
     return 'With local tensors each site has a model of its own, and a request could reach any of them. Remove predict, and load the model of a site from murmur pull.';
-  if (!isCommon && (hasLocal || server))
-    return `${hasLocal ? 'Local tensors need' : 'A server optimizer needs'} common rounds. Train under a new name, without --no-common-rounds.`;
   if (hasLocal && code.best?.metric !== undefined)
     return 'Local tensors fit only the weights of the last round, so no metric can choose another version. Use --best last (code.best).';
   return undefined;
@@ -139,7 +135,7 @@ export function refusalOfMethod(
 /** Why `code.loss` cannot be a loss; undefined if it can. */
 export const refusalOfLoss = ({ loss }: ModelCode): string | undefined =>
   loss !== undefined && isNameOfScore(loss)
-    ? `code.loss is ${loss}, of which more is better, so the worst version would be chosen. Remove it, and set code.best to {metric: ${loss}, mode: max} in a Model with common rounds.`
+    ? `code.loss is ${loss}, of which more is better, so the worst version would be chosen. Remove it, and set code.best to {metric: ${loss}, mode: max}.`
     : undefined;
 
 function isKnown(name: string, value: number): boolean {

@@ -162,12 +162,6 @@ export function createValidatorMetrics(release?: string) {
       buckets: [0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1, 2.5, 5, 10],
       registers,
     }),
-    inRounds: new Gauge({
-      name: 'murmuration_in_rounds',
-      help: 'With learning.inRounds: 1 while the model is trained in rounds, and 0 while it gossips or is paused.',
-      labelNames: model,
-      registers,
-    }),
     learnerCpuSeconds: new Counter({
       name: 'murmuration_learner_cpu_seconds_total',
       help: 'CPU time of the training thread, by operation: update is training, merge is checking and merging received models.',

@@ -20,11 +20,9 @@ import { loadFiles, loadFilesOfCode, watchFiles } from './data/load-files.ts';
 import { ownFilesOf } from './data/own/own-files.ts';
 import { buildSplits } from './data/split/build-splits.ts';
 import { buildVetting } from './data/vetting.ts';
-import { sendRound } from './loops/code-rounds/round-transfer.ts';
 import { buildCommonLoops } from './loops/common-rounds/build-common-loops.ts';
 import { RoundHistories } from './loops/common-rounds/history/round-histories.ts';
 import { buildPace } from './loops/pace/build-pace.ts';
-import { RoundFiles } from './loops/round-files.ts';
 import { LearningCurves } from './measuring/learning-curves.ts';
 import { ModelTask } from './model-task.ts';
 import type { ModelTasks } from './model-tasks.ts';
@@ -291,20 +289,16 @@ function modelTaskOptions(components: LearningComponents): Omit<ModelTaskOptions
       const { models } = topology().report(peer) ?? {};
       return models?.find((one) => one.uid === uid);
     },
-    joint: () => charter()?.joint && topology(),
     // Other owners and pay rely on the figures of each validator.
     sharesEvaluations: () => (charter()?.joint ?? charter()?.chain) === undefined,
     onFirstFigures: () => components.events.emit('news'),
     trust: (peer) => trustInModels(reputation, peer, topology().peers()),
     isConvicted: (peer) => reputation.isConvicted(peer),
-    send: async (peer, model, frame, signal, rows, round) => {
-      const request = { ...headOf(model, rows), ...(round !== undefined && { round }), frame };
+    send: async (peer, model, frame, signal, rows) => {
+      const request = { ...headOf(model, rows), frame };
       const timeoutMs = LEARN_WAIT_MS + transferMs(frame.byteLength);
       await askWithoutDecoding(overlay, peer, LEARN_PROTOCOL, request, { signal, timeoutMs });
     },
-    sendRound: async (peer, model, { message, rows }, signal) =>
-      sendRound(overlay, peer, { ...headOf(model, rows), message }, signal),
-    roundFiles: ({ uid }) => new RoundFiles(path.join(state.checkpoints(uid), 'rounds'), world.disk),
     judged: (peer, gain) => reputation.mergeEffect(peer, gain),
     onVerdict: (uid, peer, isAccepted) => components.events.emit('weightsJudged', uid, peer, isAccepted),
     random: world.random,

@@ -28,7 +28,7 @@ import { lastWeightsOf } from './learner/last-weights.ts';
 import { CheckpointSaver } from './learner/save-checkpoints.ts';
 import { AgeOutdatedError, ageToSkipTo, skipLostAges } from './learner/skip-lost-ages.ts';
 import { chooseStart, type Origin, startLearner } from './learner/start-learner.ts';
-import { buildLoop, clearLoopFiles } from './loops/build-loop.ts';
+import { buildLoop } from './loops/build-loop.ts';
 import { Deliveries } from './loops/deliveries.ts';
 import type { TrainingLoop } from './loops/training-loop.ts';
 import { EVALUATE_MS, pauseAfter } from './measuring/evaluation-turns.ts';
@@ -246,7 +246,6 @@ export class ModelTask {
   async #learn(signal: AbortSignal): Promise<void> {
     const options = this.#options;
     const onProgress = progressLogger(this.#log, options.monotonic, (data) => this.#progress.set({ data }));
-    await clearLoopFiles(this.#model, options);
     await this.sameData.begin(signal);
     await this.ownData?.begin();
     const loaded = await options.loadData(this.#model, signal, onProgress);
@@ -455,14 +454,9 @@ export class ModelTask {
     return buildLoop(this.model, learner, this.#options, {
       deliveries: this.#deliveries,
       log: this.#log,
-      merged: ({ age = this.progress.age, distance }) =>
+      merged: ({ age, distance }) =>
         this.#progress.set({ age, divergence: movedDivergence(this.progress.divergence, distance) }),
       updated,
-      firstAge: () => this.runs?.epochsFrom?.age ?? 0,
-      onSettled: ({ age, rounds }) => {
-        this.#progress.set({ rounds });
-        updated(age);
-      },
     });
   }
 

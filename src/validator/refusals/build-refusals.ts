@@ -18,8 +18,6 @@ export interface RefusalsComponents
 interface ModelRecords {
   readonly spec: CharterModel['spec'];
   readonly peers: Map<string, PeerRecord>;
-  /** The rejected heights of all voters, and since when they have been the same after the last round. */
-  quiet?: { readonly heights: string; readonly since: number } | undefined;
 }
 
 /** Counts whose weights and versions this validator refuses, and reports that. It changes no verdict. See ADR 136. */
@@ -37,7 +35,7 @@ export function buildRefusals({
   const recordOf = (uid: string, peer: string): PeerRecord | undefined => {
     const known = records.get(uid);
     if (known === undefined || peer === overlay.peerId) return undefined;
-    if (!known.peers.has(peer)) known.peers.set(peer, new PeerRecord({ isCode: known.spec.code !== undefined }));
+    if (!known.peers.has(peer)) known.peers.set(peer, new PeerRecord());
     return known.peers.get(peer);
   };
   events.on('weightsJudged', (uid, peer, isAccepted) => recordOf(uid, peer)?.judged(isAccepted, world.monotonic()));
@@ -52,32 +50,8 @@ export function buildRefusals({
       .sort((a, b) => b.height - a.height || b.weights - a.weights)
       .slice(0, MAX_REFUSALS);
 
-  const quietMsOf = (uid: string, known: ModelRecords, isOver: boolean): number => {
-    const voters = isOver ? topology().voters(uid) : [];
-    const others = voters.flatMap(({ peerId }) =>
-      peerId === overlay.peerId
-        ? []
-        : [
-            topology()
-              .report(peerId)
-              ?.models.find((one) => one.uid === uid),
-          ],
-    );
-    const heights = [...refusedPeers(uid), ...others.flatMap((report) => report?.refuses ?? [])]
-      .map(({ height }) => height)
-      .join();
-    const now = world.monotonic();
-    // A voter that is away may bring the missing vote.
-    if (!isOver || others.some((report) => report === undefined || report.problem !== undefined))
-      known.quiet = undefined;
-    else if (known.quiet?.heights !== heights) known.quiet = { heights, since: now };
-    return now - (known.quiet?.since ?? now);
-  };
-
   const describe = ({ uid, spec }: CharterModel): Partial<ModelReport> => {
-    const [task, known] = [tasks.get(uid), records.get(uid)];
-    if (task === undefined || known === undefined) return {};
-    const isOver = spec.code !== undefined && task.loop?.isOver === true;
+    if (tasks.get(uid) === undefined || !records.has(uid)) return {};
     const refuses = refusedPeers(uid);
     const dispute = disputeOf({
       uid,
@@ -85,8 +59,6 @@ export function buildRefusals({
       self: { peerId: overlay.peerId, owner: charter()?.joint?.owner, refuses },
       topology: topology(),
       certified: certifiedAge(uid),
-      lastAge: isOver ? task.progress.age : undefined,
-      quietMs: quietMsOf(uid, known, isOver),
     });
     return { ...(refuses.length > 0 && { refuses }), ...(dispute && { dispute }) };
   };

@@ -1,17 +1,12 @@
 /** Whether rejections keep a model from getting a version. Pure. */
 import type { Member } from '../../network/membership/index.ts';
 import type { RefusedPeer } from '../../network/overlay/index.ts';
-import { isQuorum, type QuorumRules, SPARE_HEIGHTS, weightOf } from '../../network/trust/index.ts';
-import { MAX_OFFERS } from '../versions/best-offers.ts';
+import { isQuorum, type QuorumRules, weightOf } from '../../network/trust/index.ts';
 
 /** After so many failed proposals, those who have not proposed yet are no longer awaited. Between two camps, some may never have to. */
 const MANY_PROPOSALS = 8;
-/** The slowest vote on a height is given up after ten minutes. */
-const STANDSTILL_MS = 15 * 60_000;
 
 export interface Voter extends Pick<Member, 'peerId' | 'weight'> {
-  /** The height at which its run ends. Code that names no number of rounds can end at another one on each validator. */
-  readonly lastHeight: number;
   readonly refuses: readonly Pick<RefusedPeer, 'peer' | 'versions' | 'height'>[];
 }
 
@@ -19,16 +14,11 @@ export interface Voter extends Pick<Member, 'peerId' | 'weight'> {
  * The voters whose proposals, from a height on, were rejected by so many that the rest is no quorum. So a minority can claim what it likes.
  * @returns for each of them, how many of its proposals have failed in that way
  */
-function blockedProposers(
-  voters: readonly Voter[],
-  rules: QuorumRules,
-  from: (voter: Voter, proposer: Voter) => number,
-): readonly number[] {
+function blockedProposers(voters: readonly Voter[], rules: QuorumRules, from: number): readonly number[] {
   const total = weightOf(voters);
   return voters.flatMap((proposer) => {
     const rejectionsBy = (voter: Voter): number =>
-      voter.refuses.find(({ peer, height }) => peer === proposer.peerId && height >= from(voter, proposer))?.versions ??
-      0;
+      voter.refuses.find(({ peer, height }) => peer === proposer.peerId && height >= from)?.versions ?? 0;
     const blocks = (times: number): boolean => {
       const rest = voters.filter((voter) => rejectionsBy(voter) < times);
       return !isQuorum({ weight: weightOf(rest), voters: rest.length }, total, rules);
@@ -40,29 +30,7 @@ function blockedProposers(
 
 /** One failed height is no deadlock, and neither is one bad proposer. @param certified the age of the newest certified version, or 0 */
 export function isDeadlocked(voters: readonly Voter[], rules: QuorumRules, certified: number): boolean {
-  const failed = blockedProposers(voters, rules, () => certified + 1);
+  const failed = blockedProposers(voters, rules, certified + 1);
   const proposals = failed.reduce((sum, times) => sum + times, 0);
   return failed.some((times) => times > 1) && (failed.length === voters.length || proposals >= MANY_PROPOSALS);
-}
-
-/**
- * Whether the last weights of a run will never be certified: those of every voter were rejected, the rejecting voters have no height left,
- * or the votes have come to a standstill after a rejection. The last happens if their runs have ended many heights apart.
- */
-export function isHopeless(
-  voters: readonly Voter[],
-  rules: QuorumRules & { readonly everyAge: number },
-  { certified, quietMs }: { readonly certified: number; readonly quietMs: number },
-): boolean {
-  const { everyAge } = rules;
-  // At the first heights, proposers may offer their best weights instead, so rejections there prove nothing.
-  const ofLastWeights = blockedProposers(
-    voters,
-    rules,
-    (a, b) => Math.max(a.lastHeight, b.lastHeight) + MAX_OFFERS * everyAge,
-  );
-  if (ofLastWeights.length === voters.length) return true;
-  if (blockedProposers(voters, rules, ({ lastHeight }) => lastHeight + SPARE_HEIGHTS * everyAge).length > 0)
-    return true;
-  return quietMs >= STANDSTILL_MS && blockedProposers(voters, rules, () => certified + 1).length > 0;
 }

@@ -2,8 +2,6 @@ import type { RefusedPeer } from '../../network/overlay/index.ts';
 
 /** So many of the last verdicts on a peer's weights decide whether its refusals last. */
 const WINDOW = 20;
-/** Rounds of code are few, and each refusal loses all that a site has learned in one. */
-const LASTING_ROUNDS = 3;
 /** Gossip refuses some honest models too. The two limits differ, so that a share near one of them causes no series of events. */
 const GOSSIP = { from: 15, until: 10 } as const;
 /** In gossip, a newcomer or a peer with other labels is often refused for its first seconds. */
@@ -11,27 +9,19 @@ const GOSSIP_MS = 60_000;
 
 /** The verdicts of this validator on one peer, for one model. */
 export class PeerRecord {
-  readonly #isCode: boolean;
   /** True for each refusal, the newest last. */
   #recent: readonly boolean[] = [];
-  readonly #total = { weights: 0, judged: 0 };
   #mostlyRefusedSince: number | undefined;
   #isLasting = false;
   #rejected = { versions: 0, height: 0, certified: 0 };
 
-  constructor({ isCode }: { readonly isCode: boolean }) {
-    this.#isCode = isCode;
-  }
-
   /** @param now monotonic, in milliseconds */
   judged(isAccepted: boolean, now: number): void {
     this.#recent = [...this.#recent, !isAccepted].slice(-WINDOW);
-    this.#total.judged += 1;
-    if (!isAccepted) this.#total.weights += 1;
     const refused = this.#inWindow().weights;
     if (refused >= GOSSIP.from) this.#mostlyRefusedSince ??= now;
     else if (refused < GOSSIP.until) this.#mostlyRefusedSince = undefined;
-    this.#isLasting = this.#isCode ? refused >= LASTING_ROUNDS : now - (this.#mostlyRefusedSince ?? now) >= GOSSIP_MS;
+    this.#isLasting = now - (this.#mostlyRefusedSince ?? now) >= GOSSIP_MS;
   }
 
   /** A height that is opened again counts once. @param certified the age of the newest certified version, or 0 */
@@ -44,8 +34,7 @@ export class PeerRecord {
   /** Undefined if there is nothing to tell. */
   summary(certified: number): Omit<RefusedPeer, 'peer'> | undefined {
     const { versions, height } = this.#rejectedSince(certified);
-    const ofGossip = this.#isLasting || versions > 0 ? this.#inWindow() : { weights: 0, judged: 0 };
-    const merges = this.#isCode ? this.#total : ofGossip;
+    const merges = this.#isLasting || versions > 0 ? this.#inWindow() : { weights: 0, judged: 0 };
     return merges.weights + versions === 0 ? undefined : { ...merges, lasting: this.#isLasting, versions, height };
   }
 

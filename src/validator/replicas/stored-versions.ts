@@ -1,5 +1,5 @@
 import type { CID } from 'multiformats/cid';
-import { isJudgedLocally, servingPolicyOf } from '../../api/index.ts';
+import { isGossipCode, isJudgedLocally, servingPolicyOf } from '../../api/index.ts';
 import { dropOldest } from '../../lib/base/index.ts';
 import type { NamedTensor } from '../../lib/codec/index.ts';
 import {
@@ -129,10 +129,13 @@ export class StoredVersions {
 
   /** The best version, as the newest names it; undefined if versions are not compared. */
   best(uid: string): Best | undefined {
-    const spec = this.#model(uid)?.spec;
+    const { spec, best: chartered } = this.#model(uid) ?? {};
     if (spec !== undefined && isJudgedLocally(spec))
       return this.#chosen.has(uid) ? this.#chosen.get(uid) : this.#chosenBefore(uid);
     const newest = this.newest(uid);
+    // What the owner has chosen stays until a common round has a version.
+    if (spec !== undefined && isGossipCode(spec) && !(newest?.manifest.v === 2 && newest.manifest.commonRound))
+      return chosenOf(chartered && { cid: chartered.version, age: chartered.age }) ?? this.#chosenBefore(uid);
     if (newest === undefined || isWithdrawn(this.#model(uid), newest.manifest)) return undefined;
     return bestVersionOf(newest.cid, newest.manifest);
   }

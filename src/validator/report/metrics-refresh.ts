@@ -38,10 +38,8 @@ export function refreshMetrics(
   else metrics.scrubAgeSeconds.set(sinceRoundMs / 1000);
   const { updates, loss, accuracy, testMetric, divergence, certifiedUpdates, backend } = metrics;
   for (const gauge of [updates, loss, accuracy, testMetric, divergence, certifiedUpdates, backend]) gauge.reset(); // removes the lines of models that are no longer trained here
-  metrics.inRounds.reset();
-  for (const { model, progress, loop } of parts.tasks()) {
+  for (const { model, progress } of parts.tasks()) {
     const label = { model: model.name };
-    if (loop?.isInRounds !== undefined) metrics.inRounds.set(label, Number(loop.isInRounds));
     metrics.updates.set(label, progress.age);
     if (progress.backend !== undefined) backend.set({ ...label, backend: progress.backend }, 1);
     if (progress.loss !== undefined) metrics.loss.set(label, progress.loss);

@@ -2,7 +2,7 @@ import type { CID } from 'multiformats/cid';
 import { answerChallenge, BLOCK_PROTOCOL, CHALLENGE_PROTOCOL, type ChunkStore } from '../../network/chunks/index.ts';
 import { type ProtocolServer, Refusal, serve } from '../../network/overlay/index.ts';
 import type { ModelTask } from '../learn/model-task.ts';
-import { LEARN_PROTOCOL, ROUND_PROTOCOL } from '../member-protocols.ts';
+import { LEARN_PROTOCOL } from '../member-protocols.ts';
 import type { World } from '../world.ts';
 
 const second = 1000;
@@ -43,14 +43,6 @@ export function answerMembers(overlay: ProtocolServer, options: AnswerMembersOpt
   serve(overlay, LEARN_PROTOCOL, async ({ model, ...sent }, from, signal) => ({
     age: takeModel(await taskFor(model, from, signal), from, sent),
   }));
-  serve(overlay, ROUND_PROTOCOL, async (part, from, signal) => {
-    const task = await taskFor(part.model, from, signal);
-    if (task?.loop?.receivePart === undefined) throw notTraining();
-    // The weights of a round are sent until they are taken.
-    if (task.runs?.admits(part.run) === false)
-      throw new Refusal('not-here', 'this validator is training another run of the model');
-    return task.loop.receivePart(from, part);
-  });
 }
 
 const notTraining = (): Refusal => new Refusal('not-here', 'this validator is not training the model, or not yet');
@@ -66,11 +58,10 @@ interface SentModel {
   readonly frame: Uint8Array;
   readonly rows?: number;
   readonly run?: string;
-  readonly round?: number;
 }
 
 /** @returns the age of the own model */
-function takeModel(task: ModelTask | undefined, from: string, { frame, rows, run, round }: SentModel): number {
+function takeModel(task: ModelTask | undefined, from: string, { frame, rows, run }: SentModel): number {
   if (task?.learner === undefined) throw notTraining();
   if (frame.byteLength > task.learner.maxMessageBytes) {
     throw new Refusal(
@@ -78,6 +69,6 @@ function takeModel(task: ModelTask | undefined, from: string, { frame, rows, run
       `the message has ${frame.byteLength} bytes, the limit for this model is ${task.learner.maxMessageBytes}`,
     );
   }
-  if (task.runs?.admits(run) !== false) task.loop?.receive?.(from, frame, rows, round);
+  if (task.runs?.admits(run) !== false) task.loop?.receive?.(from, frame, rows);
   return task.progress.age;
 }

@@ -185,7 +185,7 @@ async function checkWeights(
     if (why !== undefined) return { why };
   }
   const nearLocal = (theirs: number, ours: number): Objection | undefined =>
-    theirs <= maxLossOf(spec, ours, learner.code)
+    theirs <= maxLossOf(spec, ours)
       ? undefined
       : { why: 'its loss is far above that of the local model', theirs, ours };
   const claimed = manifest.v === 2 ? manifest.validationLoss : undefined;

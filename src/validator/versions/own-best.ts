@@ -66,14 +66,10 @@ export class OwnBest {
 
   /** Measures what is new, and chooses again. Never rejects; what fails is tried again in the next call. */
   async update(model: CharterModel, signal: AbortSignal): Promise<void> {
-    const { uid, spec, code } = model;
+    const { uid, spec } = model;
     const { stored, task, log } = this.#options;
     if (!isBestChosen(spec, servingPolicyOf(spec))) {
       stored.choose(uid, undefined);
-      return;
-    }
-    if (code?.best !== undefined) {
-      stored.choose(uid, { cid: code.best.version, age: code.best.age });
       return;
     }
     const { learner, run, ownData } = task(uid) ?? {};

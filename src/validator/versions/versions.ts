@@ -89,7 +89,7 @@ export class Versions {
       charterSeq: () => charter()?.seq ?? 0,
       rules: (uid) => {
         const spec = this.#model(uid)?.spec;
-        return spec && votingRulesOf(spec, charter()?.chain !== undefined);
+        return spec && votingRulesOf(spec, (charter()?.joint ?? charter()?.chain) !== undefined);
       },
       ...(options.votingSet === undefined ? {} : { votingSet: options.votingSet }),
       ...(options.isOfEarlierSet && { isOfEarlierSet: options.isOfEarlierSet }),
@@ -195,8 +195,8 @@ export class Versions {
     const model = this.#model(uid);
     const isCommon = this.#hasCommonAge(uid);
     if (model === undefined || (height <= startAgeOf(model) && !isCommon)) return;
-    // Owners end at different ages, and VotingAges brings them to one height. With `code`, all end after the agreed rounds.
-    if (this.#options.charter()?.joint !== undefined && model.spec.code === undefined && !isCommon) return;
+    // Owners end at different ages, and VotingAges brings them to one height.
+    if (this.#options.charter()?.joint !== undefined && !isCommon) return;
     const lost = this.stored.needsNewVersion(uid) ? (this.#unproven(uid) ?? this.latest(uid)) : undefined;
     const lowest = lost === undefined ? 0 : heightAfterLoss(lost.age, model.spec);
     const first = Math.max(height, lowest, firstHeightOf(model));

@@ -30,7 +30,6 @@ export const CODE_CASES: readonly Case[] = [
       timeoutSeconds: 60,
       loss: 'val_loss',
       ignoreStrategy: true,
-      completeRounds: true,
     },
   }),
   withCode('and agreed tensors instead of a runtime', { code: agreed }),

@@ -15,6 +15,5 @@ export const CURVATURE_CASES: readonly Case[] = [
   withCurvature('and own rows', { data: { source, partition: 'own' } }),
   withCurvature('and equal parts', { data: { source } }, 'unless data.partition is byLabel or own'),
   withCurvature('and an aggregator', { learning: { clip, strategy: 'federated' } }, 'compares whole models'),
-  withCurvature('and rounds', { learning: { clip, inRounds: true } }, 'remove one of them'),
   withCurvature('and partitions', { learning: { clip, compression: { partitions: 2 } } }, 'compares whole models'),
 ];

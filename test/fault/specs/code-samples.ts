@@ -41,7 +41,6 @@ const CODE: Readonly<Record<string, Sample>> = {
   'Model.code.tensors.method': { valid: ['a'.repeat(64)], nonsense: ['', 'abc'], alongside: withTensors },
   'Model.code.rounds': { valid: [20], alongside: withCode },
   'Model.code.timeoutSeconds': { valid: [60], alongside: withCode },
-  'Model.code.completeRounds': { valid: [true], alongside: withCode },
   'Model.code.loss': { valid: ['val_loss'], nonsense: [''], alongside: withCode },
   'Model.code.ignoreStrategy': { valid: [true], alongside: withCode },
   'Model.code.tensors.shapes': { valid: [{ 'a.weight': [2, 3] }], nonsense: [{ a: [-1] }], alongside: withTensors },

@@ -65,12 +65,10 @@ beforeAll(async () => {
 });
 afterAll(() => Promise.all([...homes.values()].map((home) => home.remove())));
 
-test('two owners that only dial out need common rounds for their code', async () => {
+test('two owners that only dial out agree on code with a third', async () => {
   const exposed = ` --expose NodePort --address flock-0=127.0.0.1:${await freePort(32_100)}`;
   await Promise.all([seat('hub', exposed), seat('east'), seat('west')]);
   const propose = 'network propose @hub.json @east.json @west.json --model @regions.yaml --out @study.json';
-  await writeModel(4, { strategy: 'gossip' });
-  await expect(run('hub', propose)).rejects.toThrow(/east, west only dial out.*learning\.commonRounds: \{\}/s);
   await writeModel(4);
   await run('hub', propose);
   for (const owner of FOUNDERS) await run(owner, 'network sign @study.json --yes');

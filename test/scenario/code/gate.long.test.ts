@@ -64,18 +64,3 @@ test('the gate does not overrule the metric of --best, and earlier versions keep
   };
   expect([await lossOf('--version', number), await lossOf()]).toEqual([undefined, expect.any(Number)]);
 });
-
-test('without common rounds, train names the site whose number of rows was limited', async () => {
-  const unequal = 'murmuration.Trained($&, rows=9000 if murmuration.settings().index == 0 else 1000)';
-  await writeFile(script, SCRIPT.replace('{"distance": weights["distance"] / 2}', unequal));
-  const { out } = await home.done(
-    'train',
-    script,
-    '--name',
-    'unequal',
-    '--no-common-rounds',
-    '--python',
-    await numpyPython(),
-  );
-  expect(out.match(/has more rows than its partners count/g), out).toHaveLength(1);
-});

@@ -60,7 +60,7 @@ async function pulledWeight(): Promise<number> {
   return file.readFloatLE(file.length - 4);
 }
 
-const LOOPS = [{ strategy: 'gossip' }, {}];
+const LOOPS = [{ commonRounds: { asynchronous: true } }, {}];
 
 describe.runIf(CAN_RUN_SEAWEEDFS).each(LOOPS)('code with learning: %j', { timeout: patient(400_000) }, (learning) => {
   beforeAll(async () => {

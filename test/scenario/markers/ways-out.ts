@@ -110,6 +110,6 @@ export const WITH_AGREED_ROWS: readonly string[] = ['accusations', 'audit', 'che
 /** They carry weights, and what describes a version, a member or a payment. */
 export const WITHOUT_ROWS: readonly string[] = [
   ...['adapters', 'agreements', 'base-chunk', 'base-share', 'block', 'challenge', 'charter', 'chunks', 'hello'],
-  ...['learn', 'line', 'payroll', 'piece', 'report', 'result', 'round', 'round-notes', 'round-sums', 'round-weights'],
+  ...['learn', 'line', 'payroll', 'piece', 'report', 'result', 'round-notes', 'round-sums', 'round-weights'],
   ...['settlement', 'statements', 'versions', 'voting-set', 'worker/chunk', 'worker/join', 'worker/result'],
 ];

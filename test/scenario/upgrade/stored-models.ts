@@ -57,6 +57,14 @@ def train(weights, round):
 murmuration.serve({"count": np.zeros(1)}, train, lambda weights: 1 / (1 + float(weights["count"][0])), rounds=${ROUNDS})
 `;
 
+/** Its best version is the first of three. */
+const OVERFITTING = `
+import numpy as np
+import murmuration
+
+murmuration.serve({"count": np.zeros(1)}, lambda weights, round: {"count": weights["count"] + 1}, lambda weights: 1 + abs(5 - float(weights["count"][0])), rounds=15)
+`;
+
 /** It leaves a state, an output file and a log. */
 const REPORTING = `
 import numpy as np
@@ -139,10 +147,11 @@ export async function storeRolledBackModel(home: Home): Promise<string> {
   return served[1]!;
 }
 
-/** `reporting` has ended in common rounds. `counting` has no common rounds, and waits in the middle of its run. */
+/** `reporting` has ended in common rounds, and `overfitting` without. `counting` has no common rounds, and waits in the middle of its run. */
 export async function storeCode(home: Home, python: string): Promise<void> {
   const flags = ['--python', python, '--network', 'default'];
   await home.done('train', await scriptOf(home, 'reporting', REPORTING), ...flags);
+  await home.done('train', await scriptOf(home, 'overfitting', OVERFITTING), ...flags, '--no-common-rounds');
   await writeFile(allowedRounds(home), String(ROUNDS_BEFORE));
   const counting = [await scriptOf(home, 'counting', COUNTING), ...flags, '--no-common-rounds'];
   // The command gives up waiting for the next round, and the Model stays.

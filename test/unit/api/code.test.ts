@@ -48,8 +48,6 @@ describe('the defaults of a Model with code', () => {
     ['versions.everyAge', 2],
     ['versions.everyAge', 500],
     ['learning.localSteps', 10],
-    ['learning.merge', 'ageWeighted'],
-    ['learning.fanout', 2],
     ['learning.compression.bits', 32],
     ['learning.earlyStopping.patience', 7],
   ])('give way to %s: %s', (path, value) => {
@@ -58,9 +56,15 @@ describe('the defaults of a Model with code', () => {
     expect(modelWarnings(model)).toEqual([]);
   });
 
-  test('return when a field is removed', () => {
+  test('have common rounds that wait for all, whatever fields of gossip are left in a manifest', () => {
     const model = created(withValue(STOPPING, 'learning.fanout', 2));
-    expect(settingsOf(stored(mergePatch(model, { spec: { learning: { fanout: null } } })))).toEqual(DEFAULTS);
+    expect(effectiveSpec(model).learning.commonRounds).toEqual({});
+    expect(modelWarnings(model)).toEqual([expect.stringContaining('learning.fanout has no effect')]);
+  });
+
+  test('return when a field is removed', () => {
+    const model = created(withValue(STOPPING, 'learning.localSteps', 2));
+    expect(settingsOf(stored(mergePatch(model, { spec: { learning: { localSteps: null } } })))).toEqual(DEFAULTS);
   });
 });
 

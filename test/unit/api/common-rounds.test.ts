@@ -59,7 +59,6 @@ describe('learning.commonRounds', () => {
     ['learning.merge', 'mean'],
     ['learning.peers', 'exponential'],
     ['learning.fanout', 3],
-    ['code.completeRounds', true],
   ])('says that %s has no effect', (path, value) => {
     expect(warningsOf(withValue(CODE, path, value))).toEqual([expect.stringContaining(`${path} has no effect`)]);
   });

@@ -7,6 +7,7 @@ import {
   customResourceDefinition,
   fieldAt,
   hasCommonRounds,
+  isAsynchronous,
   KINDS,
   loraSettingsOf,
   type Model,
@@ -146,7 +147,7 @@ describe('common rounds', () => {
   });
 
   test.each([{ strategy: 'gossip' }, { secureSum: true }])('are needed for 4 bits, and not %j', (learning) => {
-    const { error } = WrittenSpec.safeParse({ ...CODE, learning: { ...learning, compression: { bits: 4 } } });
+    const { error } = WrittenSpec.safeParse({ ...OWN, learning: { ...learning, compression: { bits: 4 } } });
     expect(error?.message).toContain('can be 4 only in common rounds');
   });
 
@@ -159,7 +160,26 @@ describe('common rounds', () => {
 
   test('need not be named for privacy or code.best', () => {
     const spec = { code: { ...CODE.code, best: { mode: 'last' } }, learning: { privacy: { epsilon: '3' } } };
-    expect([WrittenSpec.safeParse(spec).success, ModelSpec.safeParse(spec).success]).toEqual([true, false]);
+    expect([WrittenSpec.safeParse(spec).success, ModelSpec.safeParse(spec).success]).toEqual([true, true]);
+  });
+
+  test.each([
+    [{ commonRounds: { asynchronous: true } }, true],
+    [{ strategy: 'gossip' }, true],
+    [{ strategy: 'gossip', commonRounds: {} }, false],
+    [{ strategy: 'gossip', privacy: { epsilon: '3' } }, false],
+    [{}, false],
+  ])('of code with %j are asynchronous: %s', (learning, is) => {
+    const spec = inEffect(CODE, { learning });
+    expect([hasCommonRounds(spec), isAsynchronous(spec), settingsOf(spec).bits]).toEqual([true, is, 32]);
+  });
+
+  test.each([{ secureSum: true }, { privacy: { epsilon: '3' } }])('cannot be asynchronous with %j', (learning) => {
+    const { error } = WrittenSpec.safeParse({
+      ...CODE,
+      learning: { ...learning, commonRounds: { asynchronous: true } },
+    });
+    expect(error?.message).toContain('asynchronous cannot be used with');
   });
 });
 
@@ -219,7 +239,6 @@ const CHOICES: Readonly<Record<string, readonly unknown[]>> = {
   'data.split': [{ testRows: 360 }, { testRows: 50 }, { findGroups: false }, { given: true }],
   'learning.strategy': ['gossip', 'outer'],
   'learning.commonRounds': [{}],
-  'learning.inRounds': [true, false],
   'learning.pace': ['fixed'],
   'learning.clip': ['curvature', 'none'],
   'learning.batchSize': [32, 128],

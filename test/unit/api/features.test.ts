@@ -3,7 +3,6 @@ import {
   hasAdaptivePace,
   ModelSpec,
   specWarnings,
-  trainsInRounds,
   unauditedBySpec,
   WrittenSpec,
   withValue,
@@ -30,7 +29,6 @@ const USES: Readonly<Record<FeatureName, Values>> = {
   compression: { 'learning.compression.bits': 32 },
   receipts: { 'serving.receipts': 'always' },
   pace: { 'learning.pace': 'adaptive' },
-  rounds: { 'learning.inRounds': true },
   commonRounds: { 'learning.commonRounds': {} },
   trainers: { 'learning.validatorSelector': { pool: 'gpu' } },
   workers: { 'learning.workers.admit': 'Invited' },
@@ -71,9 +69,7 @@ describe('the matrix of features', () => {
     const released = cells.filter(
       (cell) =>
         !cell.some((name) =>
-          ['pace', 'rounds', 'commonRounds', 'trainers', 'adapter', 'template', 'workers', 'resume', 'code'].includes(
-            name,
-          ),
+          ['pace', 'commonRounds', 'trainers', 'adapter', 'template', 'workers', 'resume', 'code'].includes(name),
         ),
     );
     expect(released.filter((cell) => refusals(cell).length > 0).map(String)).toEqual([
@@ -115,18 +111,6 @@ describe('a limited pair', () => {
     expect(hasAdaptivePace(spec.learning)).toBe(false);
     expect(specWarnings(WrittenSpec.parse(specOf(['pace', 'audits'])), spec)).toEqual([
       'learning.pace has no effect with learning.audit: remove it.',
-    ]);
-  });
-
-  test.each([
-    ['audits', 'learning.audit'],
-    ['workers', 'learning.workers'],
-    ['pipeline', 'pipeline'],
-  ] as const)('of rounds and %s gossips, and says so', (feature, field) => {
-    const spec = ModelSpec.parse(specOf(['rounds', feature]));
-    expect([trainsInRounds(ModelSpec.parse(specOf(['rounds']))), trainsInRounds(spec)]).toEqual([true, false]);
-    expect(specWarnings(WrittenSpec.parse(specOf(['rounds', feature])), spec)).toEqual([
-      `learning.inRounds has no effect with ${field}: remove it.`,
     ]);
   });
 

@@ -28,7 +28,7 @@ async function untilAge(age: number, name: string, changes: Partial<SimulationOp
   });
 }
 
-it.each(['common-4', 'rounds-4', 'gossip-4'])('%s gives the same time and weights twice', async (run) => {
+it.each(['common-4', 'gossip-4'])('%s gives the same time and weights twice', async (run) => {
   const first = await untilAge(16, run);
   expect(first).toMatchObject({ age: 16 });
   expect(first?.best.some(({ name, data }) => name.includes('lora_B') && data.some((weight) => weight !== 0))).toBe(
@@ -38,12 +38,12 @@ it.each(['common-4', 'rounds-4', 'gossip-4'])('%s gives the same time and weight
 });
 
 it('charges each step its price', async () => {
-  const { seconds = 0, shares } = (await untilAge(16, 'rounds-2')) ?? {};
+  const { seconds = 0, shares } = (await untilAge(16, 'gossip-2')) ?? {};
   expect(seconds).toBeGreaterThan(16 * 0.1);
   expect(seconds * (shares?.training ?? 0)).toBeLessThan(19 * 0.1);
   expect(shares?.training).toBeGreaterThan(0.7);
 });
 
 it('gives no figure if nothing is certified in time', async () => {
-  expect(await untilAge(16, 'rounds-2', { maxSeconds: 0.5 })).toBeUndefined();
+  expect(await untilAge(16, 'gossip-2', { maxSeconds: 0.5 })).toBeUndefined();
 });

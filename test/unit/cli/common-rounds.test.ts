@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { API_VERSION, hasCommonRounds, Model, ModelSpec, settingsOf } from '../../../src/api/index.ts';
-import { roundsInFleet, withRoundsFlags } from '../../../src/cli/common-rounds/choice.ts';
+import { withRoundsFlags } from '../../../src/cli/common-rounds/choice.ts';
 import { memberLines } from '../../../src/cli/common-rounds/lines.ts';
 import { commonResultLines, commonRoundsWarnings, misfitWarnings } from '../../../src/cli/common-rounds/result.ts';
 import { firstAgreement, successorOf } from '../../../src/cli/network/proposal.ts';
@@ -19,8 +19,9 @@ const manifestWith = (learning: object, name = 'sepsis') => ({
 });
 
 describe('the choice of common rounds', () => {
-  it('leaves them out for more validators than they take', () => {
-    expect([64, 65].map((validators) => roundsInFleet({}, validators).commonRounds)).toEqual([true, false]);
+  it('is none for code', () => {
+    const manifest = { ...manifestWith({}), spec: { code: { runtime: 'local' } } };
+    expect(() => withRoundsFlags(manifest, { commonRounds: false })).toThrow('Code always trains in common rounds.');
   });
 
   it('gives an agreement them unless the flag or the manifest chooses gossip', () => {

@@ -11,6 +11,7 @@ import {
 } from '../../../src/network/membership/index.ts';
 import type { SpecChanges } from '../../fault/audits/machine.ts';
 import { digestsOf, firstUpdate, storedSpec, type Written } from './observe.ts';
+import { withoutRemovedFields } from './recorded.ts';
 
 /** It has needed common rounds, which it now gets without naming them. */
 const isPrivateCode = (spec: unknown): boolean => ['code', 'learning.privacy'].every((path) => fieldAt(spec, path));
@@ -30,8 +31,13 @@ describe.each(readdirSync(RECORDED))('as in release %s', (release) => {
     const changed = specs.filter((one) => (storedSpec(one) === undefined) !== (one.stored === undefined));
     // LoRA with privacy is accepted since 0.4.0, the restore of an adapter since 0.5.0, and a Service for code since 0.7.0.
     const acceptedLater = /^with privacy and .*"lora"|^that restores an adapter$|^with code and a Service$/;
+    // Its field is removed.
+    const acceptedWithoutField = 'with clip: curvature and rounds';
     expect(
-      changed.filter(({ title, spec, stored }) => stored || !(acceptedLater.test(title) || isPrivateCode(spec))),
+      changed.filter(
+        ({ title, spec, stored }) =>
+          stored || !(acceptedLater.test(title) || title === acceptedWithoutField || isPrivateCode(spec)),
+      ),
     ).toEqual([]);
   });
 
@@ -43,7 +49,7 @@ describe.each(readdirSync(RECORDED))('as in release %s', (release) => {
   test('stored objects keep their settings and digests', () => {
     for (const { title, kind, stored, digests } of accepted) {
       expect(kind === 'Model' ? ModelSpec.parse(stored) : storedSpec({ title, kind, spec: stored }), title).toEqual(
-        stored,
+        withoutRemovedFields(stored),
       );
       expect(digestsOf(stored), title).toEqual(digests);
     }

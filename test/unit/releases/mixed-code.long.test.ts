@@ -29,13 +29,11 @@ murmuration.serve({"w": np.zeros(2), "drawn": drawn}, train, evaluate, rounds=5)
 `;
 
 test.runIf(hasHistory())(
-  'a validator of the last release with our package trains with one of ours that has its package',
+  'a pod with the package of the last release trains together with one that has ours',
   async () => {
     const [python, unpacked] = [await numpyPython(), await folder()];
-    const pairs = [
-      { validator: await previousValidator(unpacked), PYTHONPATH: join(import.meta.dirname, '../../../python') },
-      { validator: undefined, PYTHONPATH: join(unpacked, 'python') },
-    ];
+    await previousValidator(unpacked);
+    const packages = [join(import.meta.dirname, '../../../python'), join(unpacked, 'python')];
     await writeFile(join(unpacked, 'train.py'), SCRIPT);
     await writeFile(join(unpacked, 'token'), TOKEN);
     await using flock = await Flock.make();
@@ -43,7 +41,7 @@ test.runIf(hasHistory())(
     const model = digits({
       data: { partition: 'own' },
       code: { runtime: 'local' },
-      learning: { waitMilliseconds: 50, merge: 'pooled' },
+      learning: { waitMilliseconds: 50, commonRounds: {} },
       versions: { everyAge: 5, minimumVoters: 2 },
       serving: { version: 'best' },
     });
@@ -53,8 +51,8 @@ test.runIf(hasHistory())(
       [{ ...model, code: { tokenDigest: createHash('sha256').update(TOKEN).digest('hex') } }],
       [{ model: model.uid, index: 0, of: 1, holders: members.map(({ peerId }) => peerId) }],
     );
-    for (const [at, { validator, PYTHONPATH }] of pairs.entries()) {
-      await flock.start(birds[at]!, {}, validator);
+    for (const [at, PYTHONPATH] of packages.entries()) {
+      await flock.start(birds[at]!);
       const MURMURATION_URL = `http://127.0.0.1:${codeAddress(members[at]!.addresses[0]!).port}`;
       const env = { PYTHONPATH, MURMURATION_URL, MURMURATION_TOKEN_FILE: join(unpacked, 'token') };
       const pod = spawn(python, ['-m', 'murmuration', 'run', 'train.py'], { cwd: unpacked, env, stdio: 'inherit' });

@@ -40,7 +40,6 @@ const lora = { pretrained: { hub: 'test/llama', lora: { rank: 8 } } };
 const code = { runtime: 'local' };
 /** What neither the manifests nor the tables have. */
 const models = Object.entries({
-  'a language model in rounds': { ...language, architecture: lora, learning: { inRounds: true, localSteps: 1 } },
   'a language model with the defaults': { ...language, architecture: lora },
   'a table with adam': { data: table, learning: { optimizer: { name: 'adam' } } },
   'a table with the preset tabular': { data: table, architecture: { preset: 'tabular' } },
@@ -48,7 +47,6 @@ const models = Object.entries({
   'own data in common rounds': { data: own, learning: { commonRounds: {} } },
   'own data with a secure sum': { data: own, learning: { commonRounds: {}, secureSum: true } },
   'code without common rounds': { data: { partition: 'own' }, code, learning: { earlyStopping: {} } },
-  'code in complete rounds': { data: { partition: 'own' }, code: { ...code, completeRounds: true } },
   'code in common rounds': { data: { partition: 'own' }, code, learning: { commonRounds: {} } },
   'code that lists its choices': {
     data: { partition: 'own' },

@@ -16,7 +16,6 @@ const EARLY = { earlyStopping: { patience: 200, minDelta: '0.2' } };
 const SPECS: Record<string, { learning: object; serving?: object; data?: object }> = {
   target: { learning: atTarget('0.6') },
   latest: { learning: atTarget('0.6'), serving: { version: 'latest' } },
-  rounds: { learning: { ...atTarget('0.6'), inRounds: true } },
   early: { learning: EARLY },
   'own-target': { learning: atTarget('0.6'), data: LOAN_DATA },
   'own-early': { learning: EARLY, data: LOAN_DATA },

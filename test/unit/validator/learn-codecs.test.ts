@@ -10,7 +10,7 @@ it('a frame for several neighbours is wrapped once', () => {
   expect(encode({ ...sent })).toBe(encode({ ...sent }));
 });
 
-it.each([{ model: 'other' }, { rows: 6 }, { round: 7 }, { run: 'b' }, { frame: Uint8Array.of(4) }])(
+it.each([{ model: 'other' }, { rows: 6 }, { run: 'b' }, { frame: Uint8Array.of(4) }])(
   'a request with %o is wrapped again',
   (other) => {
     encode(sent);
@@ -28,7 +28,7 @@ it('a request of a known form is refused if its rows are not whole', () => {
   expect(() => decode(cbor({ v: 1, ...sent, rows: 0.5 }))).toThrow(MalformedError);
 });
 
-it.each([sent, { ...sent, round: 9 }, { model: 'uid', frame: new Uint8Array(30) }])(
+it.each([sent, { model: 'uid', frame: new Uint8Array(30) }])(
   'after random changes, a request is read as by the general decoder',
   (request) => {
     const random = seeded(1);

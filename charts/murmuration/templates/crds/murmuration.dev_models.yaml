@@ -150,9 +150,6 @@ spec:
                 - rule: "!(has(self.code) && has(self.code.best)) || has(self.code.best.metric) == (self.code.best.mode != 'last')"
                   message: "code.best needs a metric with the modes min and max, and none with last: correct it."
                   fieldPath: .code.best
-                - rule: "!(has(self.code) && has(self.code.best)) || ((has(self.learning) && has(self.learning.commonRounds)) || ((has(self.code) || ((has(self.data) && has(self.data.partition)) && self.data.partition == 'own')) && !((has(self.learning) && has(self.learning.strategy)) || (has(self.learning) && has(self.learning.merge)) || (has(self.learning) && has(self.learning.peers)) || (has(self.learning) && has(self.learning.fanout)) || (has(self.learning) && has(self.learning.tokens)) || (has(self.learning) && has(self.learning.compression) && has(self.learning.compression.partitions)) || (has(self.learning) && has(self.learning.epochs)) || (has(self.learning) && has(self.learning.audit)) || (has(self.learning) && has(self.learning.workers)) || ((has(self.learning) && has(self.learning.clip)) && self.learning.clip == \"curvature\") || ((has(self.learning) && has(self.learning.inRounds)) && self.learning.inRounds == true) || (has(self.pipeline)) || (has(self.data) && has(self.data.users)) || (has(self.code) && has(self.code.completeRounds)))))"
-                  message: "code.best needs learning.commonRounds, without which each validator chooses by its loss: remove it, or create a Model with both."
-                  fieldPath: .code.best
                 - rule: "!(has(self.code) && has(self.code.best)) || self.code.best.mode != 'last' || !(has(self.learning) && has(self.learning.earlyStopping))"
                   message: "learning.earlyStopping needs a metric, which code.best with the mode last does not compare: remove one of them."
                   fieldPath: .code.best
@@ -519,9 +516,6 @@ spec:
                 - rule: "!(has(self.learning) && has(self.learning.privacy)) || !(!has(self.code) && has(self.data) && !(has(self.data.source) && (has(self.data.source.builtin) || has(self.data.source.url) || has(self.data.source.configMap) || has(self.data.source.claim) || has(self.data.source.upload))))"
                   message: "data.probe: own cannot be used with learning.privacy, since merges, votes and metrics would reveal those rows: set data.source to public rows."
                   fieldPath: .data.source
-                - rule: "!(has(self.learning) && has(self.learning.privacy)) || !(has(self.code) && !((has(self.learning) && has(self.learning.commonRounds)) || ((has(self.code) || ((has(self.data) && has(self.data.partition)) && self.data.partition == 'own')) && !((has(self.learning) && has(self.learning.strategy)) || (has(self.learning) && has(self.learning.merge)) || (has(self.learning) && has(self.learning.peers)) || (has(self.learning) && has(self.learning.fanout)) || (has(self.learning) && has(self.learning.tokens)) || (has(self.learning) && has(self.learning.compression) && has(self.learning.compression.partitions)) || (has(self.learning) && has(self.learning.epochs)) || (has(self.learning) && has(self.learning.audit)) || (has(self.learning) && has(self.learning.workers)) || ((has(self.learning) && has(self.learning.clip)) && self.learning.clip == \"curvature\") || ((has(self.learning) && has(self.learning.inRounds)) && self.learning.inRounds == true) || (has(self.pipeline)) || (has(self.data) && has(self.data.users)) || (has(self.code) && has(self.code.completeRounds))))))"
-                  message: "learning.privacy needs learning.commonRounds with code: remove the fields that choose gossip, such as learning.strategy."
-                  fieldPath: .learning.privacy
                 - rule: "!(has(self.learning) && has(self.learning.privacy)) || !(has(self.code) && has(self.learning.weighByRows) && self.learning.weighByRows)"
                   message: "learning.weighByRows cannot be used with learning.privacy, which hides the number of rows: remove it."
                   fieldPath: .learning.weighByRows
@@ -552,9 +546,6 @@ spec:
                 - rule: "!(has(self.learning) && has(self.learning.clip)) || self.learning.clip != 'curvature' || ((!has(self.learning.strategy) || self.learning.strategy == 'gossip') && !(has(self.learning) && has(self.learning.compression) && has(self.learning.compression.partitions)))"
                   message: "learning.clip cannot be curvature with compression.partitions or a strategy other than gossip, since it compares whole models of equal peers: remove it."
                   fieldPath: .learning.clip
-                - rule: "!(has(self.learning) && has(self.learning.clip)) || self.learning.clip != 'curvature' || (!has(self.learning.inRounds) || !self.learning.inRounds)"
-                  message: "learning.clip cannot be curvature with learning.inRounds, since it is made for models that are merged as they come: remove one of them."
-                  fieldPath: .learning.clip
                 - rule: "!(has(self.learning) && has(self.learning.commonRounds)) || (has(self.data) || has(self.code))"
                   message: "learning.commonRounds needs data or code to train with: remove it."
                   fieldPath: .learning.commonRounds
@@ -564,10 +555,10 @@ spec:
                 - rule: "!(has(self.learning) && has(self.learning.commonRounds)) || !has(self.learning.clip) || self.learning.clip != 'curvature'"
                   message: "learning.commonRounds cannot be used with learning.clip: curvature, by which each validator judges alone: remove one of them."
                   fieldPath: .learning.commonRounds
-                - rule: "!((has(self.learning) && has(self.learning.secureSum)) && self.learning.secureSum) || ((has(self.learning) && has(self.learning.commonRounds)) || ((has(self.code) || ((has(self.data) && has(self.data.partition)) && self.data.partition == 'own')) && !((has(self.learning) && has(self.learning.strategy)) || (has(self.learning) && has(self.learning.merge)) || (has(self.learning) && has(self.learning.peers)) || (has(self.learning) && has(self.learning.fanout)) || (has(self.learning) && has(self.learning.tokens)) || (has(self.learning) && has(self.learning.compression) && has(self.learning.compression.partitions)) || (has(self.learning) && has(self.learning.epochs)) || (has(self.learning) && has(self.learning.audit)) || (has(self.learning) && has(self.learning.workers)) || ((has(self.learning) && has(self.learning.clip)) && self.learning.clip == \"curvature\") || ((has(self.learning) && has(self.learning.inRounds)) && self.learning.inRounds == true) || (has(self.pipeline)) || (has(self.data) && has(self.data.users)) || (has(self.code) && has(self.code.completeRounds)))))"
+                - rule: "!((has(self.learning) && has(self.learning.secureSum)) && self.learning.secureSum) || ((has(self.learning) && has(self.learning.commonRounds)) || has(self.code) || (((has(self.data) && has(self.data.partition)) && self.data.partition == 'own') && !((has(self.learning) && has(self.learning.strategy)) || (has(self.learning) && has(self.learning.merge)) || (has(self.learning) && has(self.learning.peers)) || (has(self.learning) && has(self.learning.fanout)) || (has(self.learning) && has(self.learning.tokens)) || (has(self.learning) && has(self.learning.compression) && has(self.learning.compression.partitions)) || (has(self.learning) && has(self.learning.epochs)) || (has(self.learning) && has(self.learning.audit)) || (has(self.learning) && has(self.learning.workers)) || ((has(self.learning) && has(self.learning.clip)) && self.learning.clip == \"curvature\") || (has(self.pipeline)) || (has(self.data) && has(self.data.users)))))"
                   message: "learning.secureSum needs learning.commonRounds: set it to {}."
                   fieldPath: .learning.secureSum
-                - rule: "!(has(self.learning) && has(self.learning.compression) && has(self.learning.compression.bits)) || self.learning.compression.bits != 4 || (((has(self.learning) && has(self.learning.commonRounds)) || ((has(self.code) || ((has(self.data) && has(self.data.partition)) && self.data.partition == 'own')) && !((has(self.learning) && has(self.learning.strategy)) || (has(self.learning) && has(self.learning.merge)) || (has(self.learning) && has(self.learning.peers)) || (has(self.learning) && has(self.learning.fanout)) || (has(self.learning) && has(self.learning.tokens)) || (has(self.learning) && has(self.learning.compression) && has(self.learning.compression.partitions)) || (has(self.learning) && has(self.learning.epochs)) || (has(self.learning) && has(self.learning.audit)) || (has(self.learning) && has(self.learning.workers)) || ((has(self.learning) && has(self.learning.clip)) && self.learning.clip == \"curvature\") || ((has(self.learning) && has(self.learning.inRounds)) && self.learning.inRounds == true) || (has(self.pipeline)) || (has(self.data) && has(self.data.users)) || (has(self.code) && has(self.code.completeRounds))))) && !((has(self.learning) && has(self.learning.secureSum)) && self.learning.secureSum))"
+                - rule: "!(has(self.learning) && has(self.learning.compression) && has(self.learning.compression.bits)) || self.learning.compression.bits != 4 || (((has(self.learning) && has(self.learning.commonRounds)) || has(self.code) || (((has(self.data) && has(self.data.partition)) && self.data.partition == 'own') && !((has(self.learning) && has(self.learning.strategy)) || (has(self.learning) && has(self.learning.merge)) || (has(self.learning) && has(self.learning.peers)) || (has(self.learning) && has(self.learning.fanout)) || (has(self.learning) && has(self.learning.tokens)) || (has(self.learning) && has(self.learning.compression) && has(self.learning.compression.partitions)) || (has(self.learning) && has(self.learning.epochs)) || (has(self.learning) && has(self.learning.audit)) || (has(self.learning) && has(self.learning.workers)) || ((has(self.learning) && has(self.learning.clip)) && self.learning.clip == \"curvature\") || (has(self.pipeline)) || (has(self.data) && has(self.data.users))))) && !((has(self.learning) && has(self.learning.secureSum)) && self.learning.secureSum))"
                   message: "learning.compression.bits can be 4 only in common rounds without learning.secureSum: remove it."
                   fieldPath: .learning.compression.bits
                 - rule: "!((has(self.learning) && has(self.learning.commonRounds) && has(self.learning.commonRounds.asynchronous)) && self.learning.commonRounds.asynchronous) || !((has(self.learning) && has(self.learning.secureSum)) && self.learning.secureSum)"
@@ -666,12 +657,6 @@ spec:
                 - rule: "!((has(self.learning) && has(self.learning.pace)) && self.learning.pace == 'adaptive' && (has(self.learning) && has(self.learning.privacy)))"
                   message: "learning.pace cannot be adaptive with learning.privacy, since the pace would reveal the number of rows: remove it."
                   fieldPath: .learning.pace
-                - rule: "!((has(self.learning) && has(self.learning.inRounds)) && self.learning.inRounds == true && (has(self.learning) && has(self.learning.privacy)))"
-                  message: "learning.inRounds cannot be used with learning.privacy, since the times of rounds would reveal the number of rows: remove it."
-                  fieldPath: .learning.inRounds
-                - rule: "!((has(self.learning) && has(self.learning.inRounds)) && self.learning.inRounds == true && (has(self.code)))"
-                  message: "learning.inRounds cannot be used with code, which always trains in rounds: remove it."
-                  fieldPath: .learning.inRounds
                 - rule: "!((has(self.learning) && has(self.learning.commonRounds)) && (has(self.learning) && has(self.learning.audit)))"
                   message: "learning.commonRounds cannot be used with learning.audit, which checks the updates of gossip: remove one of them."
                   fieldPath: .learning.commonRounds
@@ -680,9 +665,6 @@ spec:
                   fieldPath: .learning.commonRounds
                 - rule: "!((has(self.learning) && has(self.learning.commonRounds)) && (has(self.pipeline)))"
                   message: "learning.commonRounds cannot be used with pipeline, since each member must train the whole model: remove one of them."
-                  fieldPath: .learning.commonRounds
-                - rule: "!((has(self.learning) && has(self.learning.commonRounds)) && (has(self.learning) && has(self.learning.inRounds)) && self.learning.inRounds == true)"
-                  message: "learning.commonRounds cannot be used with learning.inRounds, which is another kind of rounds: remove one of them."
                   fieldPath: .learning.commonRounds
                 - rule: "!((has(self.learning) && has(self.learning.validatorSelector)) && (has(self.learning) && has(self.learning.audit)))"
                   message: "learning.validatorSelector cannot be used with learning.audit, in which all validators check each other: remove one of them."
@@ -747,8 +729,8 @@ spec:
                 - rule: "!has(self.code) || !has(oldSelf.code) || (has(self.code.tensors) == has(oldSelf.code.tensors) && (!has(self.code.tensors) || self.code.tensors == oldSelf.code.tensors))"
                   message: "code.tensors cannot be changed once the Model exists: create a new Model."
                   fieldPath: .code.tensors
-                - rule: ((has(self.learning) && has(self.learning.commonRounds)) || ((has(self.code) || ((has(self.data) && has(self.data.partition)) && self.data.partition == 'own')) && !((has(self.learning) && has(self.learning.strategy)) || (has(self.learning) && has(self.learning.merge)) || (has(self.learning) && has(self.learning.peers)) || (has(self.learning) && has(self.learning.fanout)) || (has(self.learning) && has(self.learning.tokens)) || (has(self.learning) && has(self.learning.compression) && has(self.learning.compression.partitions)) || (has(self.learning) && has(self.learning.epochs)) || (has(self.learning) && has(self.learning.audit)) || (has(self.learning) && has(self.learning.workers)) || ((has(self.learning) && has(self.learning.clip)) && self.learning.clip == "curvature") || ((has(self.learning) && has(self.learning.inRounds)) && self.learning.inRounds == true) || (has(self.pipeline)) || (has(self.data) && has(self.data.users)) || (has(self.code) && has(self.code.completeRounds))))) == ((has(oldSelf.learning) && has(oldSelf.learning.commonRounds)) || ((has(oldSelf.code) || ((has(oldSelf.data) && has(oldSelf.data.partition)) && oldSelf.data.partition == 'own')) && !((has(oldSelf.learning) && has(oldSelf.learning.strategy)) || (has(oldSelf.learning) && has(oldSelf.learning.merge)) || (has(oldSelf.learning) && has(oldSelf.learning.peers)) || (has(oldSelf.learning) && has(oldSelf.learning.fanout)) || (has(oldSelf.learning) && has(oldSelf.learning.tokens)) || (has(oldSelf.learning) && has(oldSelf.learning.compression) && has(oldSelf.learning.compression.partitions)) || (has(oldSelf.learning) && has(oldSelf.learning.epochs)) || (has(oldSelf.learning) && has(oldSelf.learning.audit)) || (has(oldSelf.learning) && has(oldSelf.learning.workers)) || ((has(oldSelf.learning) && has(oldSelf.learning.clip)) && oldSelf.learning.clip == "curvature") || ((has(oldSelf.learning) && has(oldSelf.learning.inRounds)) && oldSelf.learning.inRounds == true) || (has(oldSelf.pipeline)) || (has(oldSelf.data) && has(oldSelf.data.users)) || (has(oldSelf.code) && has(oldSelf.code.completeRounds)))))
-                  message: "learning.commonRounds cannot be added or removed once the Model exists, and are the default with own data or code unless a field for gossip is set: keep learning.strategy and such fields as they were, or create a new Model."
+                - rule: ((has(self.learning) && has(self.learning.commonRounds)) || has(self.code) || (((has(self.data) && has(self.data.partition)) && self.data.partition == 'own') && !((has(self.learning) && has(self.learning.strategy)) || (has(self.learning) && has(self.learning.merge)) || (has(self.learning) && has(self.learning.peers)) || (has(self.learning) && has(self.learning.fanout)) || (has(self.learning) && has(self.learning.tokens)) || (has(self.learning) && has(self.learning.compression) && has(self.learning.compression.partitions)) || (has(self.learning) && has(self.learning.epochs)) || (has(self.learning) && has(self.learning.audit)) || (has(self.learning) && has(self.learning.workers)) || ((has(self.learning) && has(self.learning.clip)) && self.learning.clip == "curvature") || (has(self.pipeline)) || (has(self.data) && has(self.data.users))))) == ((has(oldSelf.learning) && has(oldSelf.learning.commonRounds)) || has(oldSelf.code) || (((has(oldSelf.data) && has(oldSelf.data.partition)) && oldSelf.data.partition == 'own') && !((has(oldSelf.learning) && has(oldSelf.learning.strategy)) || (has(oldSelf.learning) && has(oldSelf.learning.merge)) || (has(oldSelf.learning) && has(oldSelf.learning.peers)) || (has(oldSelf.learning) && has(oldSelf.learning.fanout)) || (has(oldSelf.learning) && has(oldSelf.learning.tokens)) || (has(oldSelf.learning) && has(oldSelf.learning.compression) && has(oldSelf.learning.compression.partitions)) || (has(oldSelf.learning) && has(oldSelf.learning.epochs)) || (has(oldSelf.learning) && has(oldSelf.learning.audit)) || (has(oldSelf.learning) && has(oldSelf.learning.workers)) || ((has(oldSelf.learning) && has(oldSelf.learning.clip)) && oldSelf.learning.clip == "curvature") || (has(oldSelf.pipeline)) || (has(oldSelf.data) && has(oldSelf.data.users)))))
+                  message: "learning.commonRounds cannot be added or removed once the Model exists, and are the default with own data unless a field for gossip is set: keep learning.strategy and such fields as they were, or create a new Model."
                   fieldPath: .learning.commonRounds
                 - rule: ((has(self.learning) && has(self.learning.secureSum)) && self.learning.secureSum) == ((has(oldSelf.learning) && has(oldSelf.learning.secureSum)) && oldSelf.learning.secureSum)
                   message: "learning.secureSum cannot be switched on or off once the Model exists: create a new Model."
@@ -1207,9 +1189,6 @@ spec:
                       minimum: 1
                       maximum: 86400
                       format: int32
-                    completeRounds:
-                      description: "true: each round waits for all working validators, as FedAvg does. Default: only in a joint network, and where learning.fanout does not reach all validators. Elsewhere, one that keeps being late skips rounds, and its last change stands in for it."
-                      type: boolean
                     loss:
                       description: "Which metric of the code is its loss. Default: loss, or the only one with loss in its name."
                       type: string
@@ -2181,9 +2160,6 @@ spec:
                     - rule: "!(has(self.tokens)) || !has(self.strategy) || (self.strategy == 'gossip' || self.strategy == 'outer')"
                       message: "learning.tokens can only be used with strategy: gossip or outer: remove it, or change the strategy."
                       fieldPath: .tokens
-                    - rule: "!has(self.inRounds) || !self.inRounds || ((!has(self.strategy) || self.strategy == 'gossip') && !has(self.tokens) && !(has(self.compression) && has(self.compression.partitions)))"
-                      message: "learning.inRounds needs strategy: gossip, without tokens and compression.partitions, since a round averages all weights: remove it."
-                      fieldPath: .inRounds
                     - rule: "!(has(self.outer)) || has(self.strategy) && (self.strategy == 'outer')"
                       message: "learning.outer can only be used with strategy: outer: remove it, or set strategy: outer."
                       fieldPath: .outer
@@ -2201,7 +2177,7 @@ spec:
                       fieldPath: .stopAtTarget
                   properties:
                     strategy:
-                      description: "gossip: validators train and exchange models with each other, without a leader. outer: gossip with momentum, for large localSteps. federated: one elected validator averages the models. grouped: each group has an aggregator, and the aggregators gossip. Default: common rounds for own data and code, else gossip."
+                      description: "gossip: validators train and exchange models with each other, without a leader. outer: gossip with momentum, for large localSteps. federated: one elected validator averages the models. grouped: each group has an aggregator, and the aggregators gossip. Default: common rounds for own data, else gossip. Code always has common rounds, which gossip makes asynchronous in one fleet."
                       type: string
                       enum:
                         - gossip
@@ -2220,11 +2196,8 @@ spec:
                       enum:
                         - fixed
                         - adaptive
-                    inRounds:
-                      description: "For strategy: gossip. true: all validators train from the same weights, wait briefly for each other, and go on from the mean. That needs fewer rows, above all with localSteps: 1. They gossip if they are more than 16, or while messages take longer than training. Default: true for task: generation, where the other fields allow it."
-                      type: boolean
                     commonRounds:
-                      description: "{}: all members agree on the result of each round, which is that of FedAvg, on the best version and on the end. It is the default with data.partition: own and with code, unless strategy or a field for gossip is set."
+                      description: "{}: all members agree on the result of each round, which is that of FedAvg, on the best version and on the end. Code always has them. They are the default with data.partition: own, unless strategy or a field for gossip is set."
                       type: object
                       properties:
                         maxShare:
@@ -2246,7 +2219,7 @@ spec:
                       description: "true: with secureSum and privacy, more than two thirds of the owners go on without those that are away. Sums with and without an owner show its change, which then only its noise protects. It needs four owners or more. Default: false."
                       type: boolean
                     localSteps:
-                      description: "Training steps between two exchanges. Default: 10; 2 with LoRA, or 1 for generation with inRounds; 50 with code, where they are the optimizer steps in a round of a training loop."
+                      description: "Training steps between two exchanges. Default: 10; 2 with LoRA; 50 with code, where they are the optimizer steps in a round of a training loop."
                       type: integer
                       minimum: 1
                       maximum: 10000
@@ -3435,9 +3408,6 @@ spec:
                       description: Digest of the spec whose run has ended. While it is the present one, no training pods run.
                       type: string
                       maxLength: 64
-                    uncertified:
-                      description: "true: the run has ended without its last version, since validators rejected each other."
-                      type: boolean
                     leftOut:
                       description: Validators without working code when the others finished the run.
                       maxItems: 16
@@ -3494,13 +3464,6 @@ spec:
                             maxLength: 400
                         required:
                           - name
-                    limited:
-                      description: Validators that had notably more rows in the finished run than their partners counted for them.
-                      maxItems: 16
-                      type: array
-                      items:
-                        type: string
-                        maxLength: 253
                 commonRounds:
                   description: "With learning.commonRounds: how far the rounds are, and who has counted in them."
                   type: object

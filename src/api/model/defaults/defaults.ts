@@ -92,18 +92,10 @@ const split: Step = (spec) => {
 const commonRounds: Step = (spec, place) =>
   getsCommonRounds(spec) && allows('commonRounds', spec, place) ? { 'learning.commonRounds': {} } : {};
 
-const exchange: Step = (spec, place) => {
-  const { strategy = 'gossip', tokens, compression, workers, audit, clip } = spec.learning;
-  if (spec.task !== 'generation' || spec.learning.commonRounds !== undefined || strategy !== 'gossip') return {};
-  const needsGossip = (tokens ?? compression?.partitions ?? workers ?? audit ?? spec.pipeline) !== undefined;
-  // Rounds need fewer rows still. See ADR 106.
-  const inRounds = spec.learning.inRounds ?? (!needsGossip && clip !== 'curvature' && allows('rounds', spec, place));
-  return {
-    'learning.fanout': GENERATION.fanout,
-    'learning.merge': GENERATION.merge,
-    ...(inRounds && { 'learning.inRounds': true, 'learning.localSteps': 1 }),
-  };
-};
+const exchange: Step = ({ task, learning: { strategy = 'gossip', commonRounds } }) =>
+  task === 'generation' && commonRounds === undefined && strategy === 'gossip'
+    ? { 'learning.fanout': GENERATION.fanout, 'learning.merge': GENERATION.merge }
+    : {};
 
 /** Whoever sets the time between two exchanges wants it kept. Code and audits have a pace of their own. */
 const pace: Step = (spec, place) =>

@@ -37,10 +37,7 @@ type KindDefaults = Omit<Settings, 'optimizer' | 'testRows' | 'learningRate' | '
   readonly weightDecay?: string;
 };
 
-/**
- * A round is far more work than a step of a built-in model, so versions come after few of them, and sending its result to several
- * validators costs little. With skewed labels, a round that leaves out half of them ends clearly behind FedAvg.
- */
+/** A round is far more work than a step of a built-in model, so versions come after few of them. `merge` and `fanout` have no effect, but digests cover them. */
 export const CODE_DEFAULTS = { everyAge: 5, localSteps: 50, merge: 'pooled', fanout: 7, patience: 50 } as const;
 
 /** The learning rates of the optimizers, for SGD with its default momentum. */
@@ -82,9 +79,11 @@ export function settingsOf(spec: SettingsSpec): Settings {
 export const everyAgeOf = (spec: SettingsSpec): number =>
   chosen(spec.versions, 'everyAge') ?? kindDefaultsOf(spec).everyAge;
 
-function bitsOf({ learning }: SettingsSpec): Settings['bits'] {
+function bitsOf({ code, learning }: SettingsSpec): Settings['bits'] {
   if (learning.secureSum === true) return 32;
-  return chosen(learning.compression, 'bits') ?? (learning.commonRounds === undefined ? PLACEHOLDERS.bits : 32);
+  return (
+    chosen(learning.compression, 'bits') ?? ((code ?? learning.commonRounds) === undefined ? PLACEHOLDERS.bits : 32)
+  );
 }
 
 function optimizerOf(spec: SettingsSpec, { weightDecay }: KindDefaults): Learning['optimizer'] {

@@ -12,7 +12,7 @@ export function shownDefaults(written: WrittenSpec, complete: ModelSpec): Readon
   const { 'learning.earlyStopping.enabled': _, ...meaning } = meaningOf(complete);
   const values = {
     ...meaning,
-    'learning.commonRounds': hasCommonRounds(complete) && '{}',
+    'learning.commonRounds': complete.learning.commonRounds && '{}',
     'serving.gate': complete.serving?.gate && '{}',
   };
   const isUnused = (path: string): boolean =>

@@ -6,7 +6,6 @@ import { z } from 'zod';
 import { deepEqual } from '../../../lib/base/index.ts';
 import { ANNOTATIONS } from '../../names.ts';
 import { fieldAt, withValue } from '../../rules.ts';
-import { hasCommonRounds } from '../common-rounds.ts';
 import type { ModelSpec, WrittenModel } from '../model.ts';
 import { EXPLICIT_PATHS, SETTING_PATHS } from './encoding.ts';
 import { isLora, settingsOf } from './settings.ts';
@@ -31,8 +30,7 @@ export function meaningOf(spec: ModelSpec): Readonly<Record<string, unknown>> {
     'data.classLabels': data?.classLabels ?? (hasLabels ? 'numbers' : undefined),
     'data.tokenization': data?.tokenization ?? (isRead && !hasLabels ? 2 : undefined),
     'data.split.findGroups': data?.split.findGroups ?? false,
-    'learning.strategy': hasCommonRounds(spec) ? undefined : learning.strategy,
-    'learning.inRounds': learning.inRounds ?? false,
+    'learning.strategy': learning.commonRounds === undefined ? learning.strategy : undefined,
     'learning.pace': learning.pace ?? 'fixed',
     [`${OPTIMIZER}.name`]: optimizer.name,
     [`${OPTIMIZER}.momentum`]: optimizer.momentum ?? (isLora(spec) ? '0.9' : '0'),

@@ -25,7 +25,6 @@ export function localSpecOf(
       ...learningOf(flags),
       // The shortest that a Model allows. The usual pause between rounds spares the machines of a cluster.
       waitMilliseconds: 10,
-      ...(flags.commonRounds === false ? { strategy: 'gossip' } : { commonRounds: {} }),
       secureSum,
     }),
   };

@@ -13,7 +13,6 @@ import {
 import { usageError } from '../../../client/errors.ts';
 import type { PackedUpload } from '../../../client/upload/pack.ts';
 import { defined } from '../../../lib/base/index.ts';
-import type { RoundsFlags } from '../../common-rounds/choice.ts';
 import { checkNotDeleted, nameTaken } from '../earlier-model.ts';
 import { isTrialNetwork } from '../fleet.ts';
 import { modelNameOf, NO_GATE, SHARD_REPLICAS } from '../new-model.ts';
@@ -23,7 +22,7 @@ import { type PrivacyFlags, privacyOfFlags } from './privacy.ts';
 import type { CodeSource } from './source.ts';
 
 /** The flags of `train` that are only for code. */
-export interface CodeFlags extends RoundsFlags, PrivacyFlags {
+export interface CodeFlags extends PrivacyFlags {
   readonly rounds?: number;
   readonly config?: Readonly<Record<string, string>>;
   readonly nodeConfig?: NodeConfig | undefined;
@@ -68,10 +67,10 @@ export const codeNameOf = ({ file, folder }: CodeSource): string =>
 export function withScoreAsBest<Flags extends CodeFlags>(flags: Flags): Flags {
   const { loss, ...others } = flags;
   if (loss === undefined || !isNameOfScore(loss)) return flags;
-  if (flags.best !== undefined || flags.commonRounds === false)
+  if (flags.best !== undefined)
     throw usageError(
       `--loss ${loss} names a score, of which more is better.`,
-      `Leave it out. With common rounds, --best max:${loss} chooses by it.`,
+      `Leave it out. --best max:${loss} chooses by it.`,
     );
   return { ...others, best: { mode: 'max', metric: loss } } as Flags;
 }
@@ -97,7 +96,6 @@ export function newCodeModel(options: CodeModelOptions) {
     spec: defined({
       network: network === DEFAULT_NETWORK ? undefined : network,
       ...codeChanges(options),
-      ...(options.commonRounds === false && { learning: { ...learningOf(options), strategy: 'gossip' } }),
       shards: validators < SHARD_REPLICAS ? { replicas: validators } : undefined,
       serving: gate ? undefined : NO_GATE,
     }),

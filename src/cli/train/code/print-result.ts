@@ -2,14 +2,12 @@
 import { join, relative } from 'node:path';
 import {
   findCondition,
-  hasCommonRounds,
   isServed,
   MODEL_CONDITIONS,
   type Model,
   parseMetrics,
   REASONS,
   roundOfVersion,
-  specOf,
 } from '../../../api/index.ts';
 import { failed } from '../../../client/errors.ts';
 import { isCheckout } from '../../../client/folders.ts';
@@ -28,7 +26,6 @@ import type { Cluster } from '../cluster.ts';
 import { codeEndingOf } from '../ending.ts';
 import { heldBackError } from '../gate.ts';
 import { commandIn } from '../print-result.ts';
-import { refusalWarnings } from '../refusals.ts';
 import { isAgreedCode } from './agreed.ts';
 import { privacyLines } from './privacy.ts';
 import { siteResults, sitesTable, siteWarnings } from './sites.ts';
@@ -90,7 +87,6 @@ export function printCodeResult({ settings, source, cluster, earlier, owners }: 
   const from = round === undefined ? '' : `, certified after round ${round}`;
   const lines = [
     ...(best === undefined ? [] : [`The best version is ${best.age}${from}${figures === '' ? '.' : `: ${figures}`}`]),
-    ...(mayBeEarlier(model, round) ? ['It may have the weights of an earlier round, if those were better.'] : []),
     ...commonResultLines(model),
     ...sitesTable(model),
     ...privacyLines(model),
@@ -99,10 +95,6 @@ export function printCodeResult({ settings, source, cluster, earlier, owners }: 
   ];
   io.out.write(`${lines.join('\n')}\n`);
 }
-
-/** Without common rounds, a version before the last has the best weights of its proposer, and does not tell their round. */
-const mayBeEarlier = (model: Model, round: number | undefined): boolean =>
-  !hasCommonRounds(specOf(model)) && round !== undefined && round < (model.status?.code?.round ?? 0);
 
 /** Fewer rounds than were trained are another spec, whose last version has the same weights. */
 function hasSameRounds(earlier: Model | undefined, model: Model): boolean {
@@ -132,11 +124,6 @@ function warningsOf(earlier: Model | undefined, model: Model, command: (words: s
   if (warnings.length === 0 && !isSaid && loss !== undefined && loss === lossBefore)
     warnings.push(
       `These rounds have not lowered the loss: version ${before?.age} ${before?.cid === best?.cid ? 'stays the best' : 'had the same'}.`,
-    );
-  warnings.push(...refusalWarnings(model));
-  for (const site of model.status?.code?.limited ?? [])
-    warnings.push(
-      `${site} has more rows than its partners count for it. Nobody can check a number of rows, so they take that of a smaller site.`,
     );
   const pin = pinOf(model);
   if (pin !== undefined)

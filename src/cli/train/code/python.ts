@@ -90,7 +90,6 @@ export async function checkCode(python: string, source: CodeSource, flags: CodeF
     ...Object.entries(flags.config ?? {}).flatMap(([name, value]) => ['--config', `${name}=${value}`]),
     ...Object.entries(firstSiteConfig(flags.nodeConfig)).flatMap((pair) => ['--node-config', pair.join('=')]),
     ...(flags.best?.metric === undefined ? [] : ['--best-metric', flags.best.metric]),
-    ...(flags.commonRounds === false ? ['--no-common-rounds'] : []),
     ...(flags.secureSum ? ['--secure-sum'] : []),
     ...(flags.loss === undefined ? [] : ['--loss', flags.loss]),
     ...(flags.ignoreStrategy ? ['--ignore-strategy'] : []),

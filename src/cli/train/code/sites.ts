@@ -24,7 +24,7 @@ export const siteResults = (model: Model): readonly SiteResult[] =>
     metrics: Object.fromEntries(Object.entries(site.metrics ?? {}).map(([name, value]) => [name, Number(value)])),
   }));
 
-/** Without common rounds, and for the validators of an owner, only an early end is known. */
+/** For the validators of an owner, only an early end is known. */
 function roundsOf({ name, endedAfter }: ShownSite, { status }: Model): number | undefined {
   const member = status?.commonRounds?.members.find((one) => one.name === name);
   return member?.rounds ?? endedAfter ?? status?.code?.round;

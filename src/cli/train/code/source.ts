@@ -21,7 +21,7 @@ const FLOWER_TABLE = /^[ \t]*\[[ \t]*tool\.flwr[ \t]*[.\]]/m;
 
 const FLAGS_OF_CODE = [
   ...['--rounds', '--config', '--runtime', '--local-steps', '--processes'],
-  ...['--round-timeout', '--loss', '--ignore-strategy', '--python', '--no-common-rounds'],
+  ...['--round-timeout', '--loss', '--ignore-strategy', '--python'],
   ...['--best', '--node-config', '--root', '--validators', '--privacy', '--bits', '--asynchronous'],
 ];
 const COMMON_FLAGS = [
@@ -84,7 +84,7 @@ export function checkFlagsOfKind(source: CodeSource, given: readonly string[]): 
       '--privacy is for PyTorch scripts. A Flower app takes its own steps, which validators cannot count.',
       'Leave it out, or write a loop with murmuration.private.',
     );
-  const againstPrivacy = ['--processes', '--no-common-rounds'].find((flag) => given.includes(flag));
+  const againstPrivacy = ['--processes', '--asynchronous'].find((flag) => given.includes(flag));
   if (againstPrivacy !== undefined && given.includes('--privacy'))
     throw usageError(`${againstPrivacy} cannot be used with --privacy.`, 'Leave out one of them.');
   if (source.kind === 'flower' && given.includes('--processes'))

@@ -69,13 +69,6 @@ export function withFloats({ change }: FramePacking): FramePacking {
   return { weights, change: change.codec === 'int8' ? weights : change };
 }
 
-/** Another format for the messages of one model. */
-export interface Framing {
-  encode(payload: Payload): Uint8Array;
-  /** Checks untrusted bytes as {@link decodeFrame} does. */
-  decode(bytes: Uint8Array): Decoded;
-}
-
 /** Size of the largest valid frame of a model: nothing longer needs to be read from a neighbour. */
 export function maxFrameBytes(layout: Layout, models: 1 | 2 = 1): number {
   return models * (layout.size * 4 + OVERHEAD_BYTES + layout.slots.length * OVERHEAD_BYTES_PER_TENSOR);

@@ -7,7 +7,6 @@ import {
   decodeFrame,
   encodeFrame,
   type FramePacking,
-  type Framing,
   MAX_LEARN_BYTES,
   maxFrameBytes,
   slotsOf,
@@ -36,10 +35,6 @@ export interface ParticipantOptions {
   readonly start: Float32Array;
   readonly strategy: Strategy;
   readonly packing: FramePacking;
-  /** Replaces the format of frame.ts, and `packing` with it. */
-  readonly framing?: Framing;
-  /** Set where `average` must stay as it was loaded until the next update, even if a merge replaces the weights. */
-  readonly keepsAverage?: boolean;
   /** Set where weights are loaded before each update, so that there is nothing to average. */
   readonly isLoadedEachTime?: boolean;
   /** Set where the trainee keeps what it has trained to itself. Then `own` and `average` are one array. */
@@ -158,7 +153,7 @@ export class Participant {
   }
 
   /** See Learner.merge. */
-  merge(bytes: Uint8Array, { relation, trust, ages = [], peer, foreign, share: given }: Sender = EQUAL): MergeOutcome {
+  merge(bytes: Uint8Array, { relation, trust, ages = [], peer, foreign }: Sender = EQUAL): MergeOutcome {
     const decoded = this.#decode(bytes);
     if (typeof decoded === 'string') return this.#refused(decoded);
     // Between an aggregator and its members the age identifies the round, and is not limited.
@@ -167,10 +162,8 @@ export class Participant {
     const payload = { ...decoded, age };
     const { strategy, guard, outliers, trainee } = this.#options;
     this.#addRoundingError(payload, relation);
-    const interpreted = strategy.interpret(this.own, payload, relation);
-    if (typeof interpreted === 'string') return this.#refused(`Message refused: ${interpreted}.`);
-    const candidate =
-      given === undefined ? interpreted : { ...interpreted, share: Math.min(given, interpreted.maxShare ?? 1) };
+    const candidate = strategy.interpret(this.own, payload, relation);
+    if (typeof candidate === 'string') return this.#refused(`Message refused: ${candidate}.`);
     if (foreign !== undefined) guard.metOtherOwner?.();
     const isWhole = candidate.isWhole === true;
     const {
@@ -197,8 +190,10 @@ export class Participant {
     this.#merged = 'just';
     this.#isAsTrained = false;
     if (foreign !== undefined) this.#isJoint = true;
-    if (isTakeover) outliers?.reset(this.own.flat);
-    if (isTakeover && !(candidate.continuesAverage ?? this.#options.keepsAverage)) this.#average.restart(this.own.flat);
+    if (isTakeover) {
+      outliers?.reset(this.own.flat);
+      this.#average.restart(this.own.flat);
+    }
     return { ...measured, age: this.own.age, accepted: true, isNews };
   }
 
@@ -278,7 +273,7 @@ export class Participant {
   }
 
   get #hasEightBits(): boolean {
-    return this.#options.framing === undefined && this.#options.packing.weights.codec === 'int8';
+    return this.#options.packing.weights.codec === 'int8';
   }
 
   #warn(advice: string): void {
@@ -287,15 +282,13 @@ export class Participant {
   }
 
   #encode(payload: Payload, isExact: boolean): Uint8Array {
-    const { uid, trainee, packing, framing } = this.#options;
-    return (
-      framing?.encode(payload) ?? encodeFrame(uid, payload, trainee.layout, isExact ? withFloats(packing) : packing)
-    );
+    const { uid, trainee, packing } = this.#options;
+    return encodeFrame(uid, payload, trainee.layout, isExact ? withFloats(packing) : packing);
   }
 
   #decode(bytes: Uint8Array): Payload | string {
-    const { uid, trainee, strategy, framing } = this.#options;
-    const decoded = framing?.decode(bytes) ?? decodeFrame(bytes, uid, trainee.layout, strategy.models);
+    const { uid, trainee, strategy } = this.#options;
+    const decoded = decodeFrame(bytes, uid, trainee.layout, strategy.models);
     return decoded.isValid ? decoded.payload : decoded.reason;
   }
 

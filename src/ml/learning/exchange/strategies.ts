@@ -6,7 +6,6 @@ import { FederatedStrategy } from './federated.ts';
 import type { FramePacking } from './frame.ts';
 import { GossipStrategy } from './gossip.ts';
 import type { GuardOptions } from './guard.ts';
-import { KeepingLateUpdates } from './late-updates.ts';
 import { OuterStrategy } from './outer.ts';
 import { Outliers } from './outliers.ts';
 import { PeerRouting } from './peer-routing.ts';
@@ -24,10 +23,8 @@ const amongPeers = (learning: Learning, options: RoutingOptions): Routing => new
 /** All strategies of `spec.learning.strategy`. */
 const STRATEGIES: Readonly<Record<Learning['strategy'], StrategyFactory>> = {
   gossip: {
-    strategy({ merge, mergeLimit, compression, inRounds }, size) {
-      const gossip = new GossipStrategy({ kind: merge, limit: mergeLimit }, compression.partitions);
-      return inRounds === true ? new KeepingLateUpdates(gossip, size) : gossip;
-    },
+    strategy: ({ merge, mergeLimit, compression }) =>
+      new GossipStrategy({ kind: merge, limit: mergeLimit }, compression.partitions),
     routing: amongPeers,
   },
   outer: {

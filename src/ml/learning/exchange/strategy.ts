@@ -7,11 +7,8 @@ export interface LocalModel {
 /** The direction of a message: to an equal peer, up to an aggregator, or down from one. */
 export type Way = 'peer' | 'up' | 'down';
 
-/**
- * The role of a sender: an equal peer, the receiver's aggregator, a member that the receiver aggregates, or none of these. After a round
- * that the receiver has missed, the first sender is its leader, and the others are ahead.
- */
-export type Relation = 'peer' | 'leader' | 'member' | 'stranger' | 'ahead';
+/** The role of a sender: an equal peer, the receiver's aggregator, a member that the receiver aggregates, or none of these. */
+export type Relation = 'peer' | 'leader' | 'member' | 'stranger';
 
 /** Part `index` of `of` equal parts of the flat weights. */
 export interface Part {
@@ -42,14 +39,10 @@ export interface Candidate {
   readonly flat: Float32Array;
   /** Its share of the merged model, 0..1. */
   readonly share: number;
-  /** The most that the caller may give it instead. Default: 1. */
-  readonly maxShare?: number;
   /** Whether it replaces the local model instead of being merged. */
   readonly isWhole?: boolean;
   /** Whether the momentum of training follows the merge. */
   readonly isFollowed?: boolean;
-  /** Whether the running average goes on even if it replaces the local model, since it is only a few updates further. */
-  readonly continuesAverage?: boolean;
 }
 
 /**

@@ -1,4 +1,4 @@
-import { hasClassScores, hasSecureSum, trainsInRounds } from '../../../api/index.ts';
+import { hasClassScores, hasSecureSum, sparesChecks } from '../../../api/index.ts';
 import { seeded, seedOf } from '../../../lib/base/index.ts';
 import type { PartitionSlot, Sample, Tables } from '../../data/index.ts';
 import type { Trainee } from '../exchange/trainee.ts';
@@ -81,8 +81,8 @@ export class BuiltInModel implements Trainable {
         rows: validation.size,
         batchSize: spec.learning.batchSize,
         gap: this.#oversight.validationGap,
-        // In rounds, all validators have about the same weights. Where validating is expensive, it is left to the proposer.
-        isOnDemand: trainsInRounds(spec) && this.#oversight.validationGap !== undefined,
+        // All validators have about the same weights. Where validating is expensive, it is left to the proposer.
+        isOnDemand: sparesChecks(spec) && this.#oversight.validationGap !== undefined,
       });
     this.#reference = sampleOf(reference.subarray(0, this.#oversight.referenceRows));
     // Validators of one model draw different mini-batches.

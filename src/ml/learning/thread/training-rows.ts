@@ -1,4 +1,4 @@
-import { trainsInRounds } from '../../../api/index.ts';
+import { hasCommonRounds } from '../../../api/index.ts';
 import type { Random } from '../../../lib/base/index.ts';
 import type { Dataset, PartitionSlot } from '../../data/index.ts';
 import { Batches, concatTables, type Examples, partitionRows, type Rows, type Scaling } from '../../data/index.ts';
@@ -73,7 +73,7 @@ export class TrainingRows {
         : [concatTables(table, this.#userRows), withLast(part, table.rows, this.#userRows.rows)];
     this.#size = all.length;
     const batches = new Batches(source, all, scaling, learning.batchSize, random);
-    return lengthOf !== undefined && trainsInRounds(model.spec) ? new MatchedBatches(batches, lengthOf) : batches;
+    return lengthOf !== undefined && hasCommonRounds(model.spec) ? new MatchedBatches(batches, lengthOf) : batches;
   }
 }
 

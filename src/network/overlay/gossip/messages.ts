@@ -149,7 +149,6 @@ const report = z.object({
         isDone: z.literal(true).exactOptional(),
         rounds: count.exactOptional(),
         firstAge: count.exactOptional(),
-        areRowsLimited: z.literal(true).exactOptional(),
         site: SiteReport.exactOptional(),
         joinedCode: JoinedCode.exactOptional(),
         servingProblem: z.string().max(reportLimits.message).exactOptional(),

@@ -16,7 +16,5 @@ export const DisputeReport = z.object({
   refusals: z.array(PeerRefusal).max(MAX_REFUSALS),
   /** Rejections keep versions from being certified. */
   isDeadlocked: z.boolean(),
-  /** With `code`: all rounds are trained, and further votes would not certify their result either. */
-  hasGivenUp: z.boolean(),
 });
 export type DisputeReport = z.output<typeof DisputeReport>;

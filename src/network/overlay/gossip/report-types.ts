@@ -124,8 +124,6 @@ export interface ModelReport {
   readonly rounds?: number;
   /** With `code`, while it has joined: the age from which these rounds count. */
   readonly firstAge?: number;
-  /** With `code`: the sender has notably more rows than its partners count for it. */
-  readonly areRowsLimited?: true;
   /** With `code`, until the operator has recorded the end of the run. */
   readonly site?: SiteReport;
   /** With `code`, once that of the present spec has joined. */

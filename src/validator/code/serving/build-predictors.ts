@@ -1,5 +1,5 @@
 /** Connects the served versions of Models with `code` to their serving pods. See ADR 158. */
-import { hasCommonRounds, predictorIdOf, serves } from '../../../api/index.ts';
+import { predictorIdOf, serves } from '../../../api/index.ts';
 import { isRecord, systemClock } from '../../../lib/base/index.ts';
 import { safetensorsParts } from '../../../ml/pretrained/index.ts';
 import type { CodePods } from '../../../ml/serving/index.ts';
@@ -58,7 +58,7 @@ export function buildPredictors({ charter, roster, metrics, events, tasks, store
         const { index = 0, of = 1 } = tasks.get(model.uid)?.partition ?? {};
         return {
           ...{ seed: seedOfCode(model.uid), index, of, localSteps: learning.localSteps },
-          ...{ commonRounds: hasCommonRounds(model.spec), privacy: learning.privacy && noiseTermsOf(learning.privacy) },
+          ...{ commonRounds: true, privacy: learning.privacy && noiseTermsOf(learning.privacy) },
         };
       };
       return { pod, upload: model.code?.predictors?.find((one) => one.id === id)?.upload, settings };

@@ -162,7 +162,7 @@ export class SimulatedSite {
   }
 
   async #end(learner: Learner, { common }: CommonLoop, { best }: State): Promise<SiteEnd> {
-    const found = best && (await common?.lend(best, (weights) => learner.endRun(weights, true)));
+    const found = best && (await common?.lend(best, (weights) => learner.endRun(weights)));
     if (best === undefined || common === undefined || found === undefined)
       throw new CodeFailedError('The run has ended without a trained round. Check that the loop has rows and steps.');
     this.#record.ended(best.digest, found);

@@ -1,9 +1,8 @@
-import type { NextPart, RoundPart } from '../../member-protocols.ts';
 import type { CommonRounds } from './common-rounds/types.ts';
 
 /**
  * Trains one learner, and exchanges its weights with other validators. docs/how-it-works.md compares the loops, and the spec chooses one.
- * A loop omits the optional properties that do not apply to it. For example, gossip has no last round, and so no `isOver`.
+ * A loop omits the optional properties that do not apply to it.
  *
  * Guarantees, which test/unit/validator/learn/loops/all-loops.medium.test.ts checks for each loop
  * - The updates of all validators add up, however small they are.
@@ -15,16 +14,8 @@ import type { CommonRounds } from './common-rounds/types.ts';
 export interface TrainingLoop {
   /** Runs until aborted. Rejects when the learner stops. */
   run(signal: AbortSignal): Promise<void>;
-  /** Takes weights that travel in one message. @param rows how many the sender claims to have @param round absent if it gossips */
-  receive?(peer: string, message: Uint8Array, rows?: number, round?: number): void;
-  /** Takes a part of weights that travel in several messages. @throws Refusal */
-  receivePart?(peer: string, part: RoundPart): Promise<NextPart>;
-  /** Present if the loop can fall back to gossip. False while it does, or is paused. */
-  readonly isInRounds?: boolean;
-  /** Present if the run has a last round: whether the learner has the weights of all validators after it. */
-  readonly isOver?: boolean;
-  /** Present if partners limit the rows that count for a large site: whether they do so for this one. */
-  readonly areRowsLimited?: boolean;
+  /** Takes the weights of gossip. @param rows how many the sender claims to have */
+  receive?(peer: string, message: Uint8Array, rows?: number): void;
   /** Present if weights are saved only between rounds. It is another object whenever those weights have changed. */
   readonly settled?: object | undefined;
   /** Present once common rounds have begun. */

@@ -6,7 +6,6 @@ import {
   type Metrics,
   meets,
   metricOf,
-  trainsInRounds,
 } from '../../../api/index.ts';
 import type { TrainingModel } from '../../../network/membership/index.ts';
 import type { ModelReport } from '../../../network/overlay/index.ts';
@@ -114,7 +113,7 @@ export class SharedEvaluation {
       costMs: this.#costMs(),
       needsOwn: isAwaited || this.#needsOwn() || this.#meetsTarget({ metrics }),
       hasGate: spec.serving?.gate !== undefined,
-      holdsUpOthers: (hasCommonRounds(spec) || trainsInRounds(spec)) && this.#options.members().length > 1,
+      holdsUpOthers: hasCommonRounds(spec) && this.#options.members().length > 1,
       isReported: metrics !== undefined,
       bestForMs,
       sinceScoreMs: this.#nowMs() - this.#scoredAtMs,

@@ -272,7 +272,7 @@ export class RunKeeper {
   #isGated(): boolean {
     const model = this.#options.model();
     const { spec } = model;
-    const hasSay = !this.#options.isJoint() || (spec.code !== undefined && hasCommonRounds(spec));
+    const hasSay = !this.#options.isJoint() || spec.code !== undefined;
     return spec.serving?.gate !== undefined && canGoBack(model) && hasSay;
   }
 

@@ -1,4 +1,4 @@
-/** The end of a run with `learning.epochs` or `code`. The learner stops its steps itself; this stops the exchanges, and has the result certified. */
+/** The end of a run with `learning.epochs`. The learner stops its steps itself; this stops the exchanges, and has the result certified. */
 import { everyAgeOf } from '../../../api/index.ts';
 import { deepEqual } from '../../../lib/base/index.ts';
 import type { Snapshot } from '../../../ml/learning/index.ts';
@@ -7,9 +7,7 @@ import type { TrainingGate } from '../../training-gate.ts';
 import type { ModelTask } from '../model-task.ts';
 
 export interface EpochsOptions {
-  readonly task: (
-    uid: string,
-  ) => (Pick<ModelTask, 'model' | 'run' | 'progress'> & Partial<Pick<ModelTask, 'loop'>>) | undefined;
+  readonly task: (uid: string) => Pick<ModelTask, 'model' | 'run' | 'progress'> | undefined;
   /** The ages that the other trainers report. */
   readonly ages: (uid: string) => readonly number[];
   /** That of the newest certified version. */
@@ -29,7 +27,7 @@ export function epochsGate({ task: taskOf, ages, manifest, certifyAt }: EpochsOp
   const doneTask = (uid: string) => {
     const task = taskOf(uid);
     if (task?.run === undefined) return undefined;
-    return task.loop?.isOver === true || endedAt.get(task) === task.progress.age ? task : undefined;
+    return endedAt.get(task) === task.progress.age ? task : undefined;
   };
   const missingHeight = ({ model, run, progress }: NonNullable<ReturnType<typeof taskOf>>): number | undefined => {
     const newest = manifest(model.uid);

@@ -7,8 +7,8 @@ import { checkFlagsFit } from '../../../../src/cli/train/code/source.ts';
 import { agreedSpecOf } from '../../../../src/network/joint/index.ts';
 
 const upload = { cid: `bafyrei${'a'.repeat(52)}`, file: 'train.py' };
-const modelOf = (privacy?: Record<string, string>, commonRounds = true) =>
-  newCodeModel({ name: 'rings', runtime: 'torch', command: ['python'], upload, commonRounds, privacy });
+const modelOf = (privacy?: Record<string, string>) =>
+  newCodeModel({ name: 'rings', runtime: 'torch', command: ['python'], upload, privacy });
 const earlier = Model.parse(modelOf({ epsilon: '3' }));
 
 describe('--privacy', () => {
@@ -17,7 +17,6 @@ describe('--privacy', () => {
       privacy: { epsilon: '3', steps: 200 },
     });
     expect(hasCommonRounds(specOf(earlier))).toBe(true);
-    expect(() => modelOf({ epsilon: '3' }, false)).toThrow('learning.privacy needs learning.commonRounds');
   });
 
   it.each([
@@ -52,7 +51,7 @@ describe('--privacy', () => {
     checkFlagsFit(script, ['--privacy']);
     expect(() => checkFlagsFit(undefined, ['--privacy'])).toThrow('not for data');
     expect(() => checkFlagsFit({ ...script, kind: 'flower' }, ['--privacy'])).toThrow('is for PyTorch scripts');
-    for (const flag of ['--processes', '--no-common-rounds'])
+    for (const flag of ['--processes', '--asynchronous'])
       expect(() => checkFlagsFit(script, ['--privacy', flag])).toThrow(`${flag} cannot be used with --privacy`);
   });
 });

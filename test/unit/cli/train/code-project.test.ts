@@ -143,7 +143,6 @@ describe('the choice of the best version', () => {
 
   it('never takes a score for a loss', () => {
     expect(withScoreAsBest({ loss: 'accuracy' })).toEqual({ best: { mode: 'max', metric: 'accuracy' } });
-    expect(() => withScoreAsBest({ loss: 'accuracy', commonRounds: false })).toThrow('more is better');
   });
 });
 

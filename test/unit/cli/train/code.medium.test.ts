@@ -353,21 +353,6 @@ describe('murmur train with code, on a cluster with images', () => {
     );
   });
 
-  it.each([
-    [10, undefined, true],
-    [15, undefined, false],
-    [10, {}, false],
-  ])('tells if version %i, with the common rounds %j, may have earlier weights', async (age, commonRounds, isSaid) => {
-    const best = { cid: 'best', short: 'best', age, updates: age };
-    const { spec, ...model } = modelWith({ ...trained, bestVersion: best, conditions: [ready, ended] });
-    const { io } = await clusterWith([completed]);
-    const run = { settings: {}, source: script, cluster: { flags: {}, isNew: false }, earlier: undefined };
-    const learning = { ...spec.learning, strategy: 'gossip' as const, ...(commonRounds && { commonRounds }) };
-    printCodeResult(run, { ...model, spec: { ...spec, learning } }, io);
-    expect(io.written.out()).toContain(`The best version is ${age}, certified after round ${age}`);
-    expect(io.written.out().includes('weights of an earlier round')).toBe(isSaid);
-  });
-
   it('waits longer than a round may take', async () => {
     const model = modelWith();
     const hurried = { ...model, spec: { ...model.spec, code: { ...model.spec.code, timeoutSeconds: 60 } } };
@@ -437,23 +422,15 @@ describe('murmur train with common rounds', () => {
   const waiting = (more: object) =>
     modelWith({ ...trained, commonRounds: { round: 15, members: [], waitingFor: ['south'], ...more } });
 
-  it('chooses gossip only with --no-common-rounds', async () => {
+  it('makes rounds asynchronous only with the flag', async () => {
     const learningOf = async (models: Model[], ...words: string[]) => {
       const cluster = await clusterWith(models, runtimes);
       await cluster.run('--yes', ...words);
       return cluster.writes()[0].spec.learning;
     };
     expect(await learningOf([])).toBeUndefined();
-    expect(await learningOf([], '--no-common-rounds')).toEqual({ strategy: 'gossip' });
+    expect(await learningOf([], '--asynchronous')).toEqual({ commonRounds: { asynchronous: true } });
     expect(await learningOf([completed])).toBeUndefined();
-  });
-
-  it('refuses --no-common-rounds for a Model that has them', async () => {
-    const cluster = await clusterWith(
-      [Model.parse({ ...completed, spec: { code, learning: { commonRounds: {} } } })],
-      runtimes,
-    );
-    expect((await cluster.run('--yes', '--no-common-rounds')).err).toContain('cannot be removed');
   });
 
   it('waits beyond its timeout for a member, unless the quorum is lacking', async () => {

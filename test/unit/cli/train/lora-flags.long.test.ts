@@ -28,7 +28,6 @@ it('sets the fields with the command of the guide', async () => {
   expect(learning).toEqual({
     ...{ ...LEARNING_DEFAULTS, batchSize: 32 },
     ...{ pace: 'adaptive', fanout: 3, merge: 'pooled', epochs: 3, gradientAccumulationSteps: 4 },
-    ...{ inRounds: true, localSteps: 1 },
     optimizer: {
       name: 'sgd',
       momentum: '0.85',

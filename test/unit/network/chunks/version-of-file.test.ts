@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { buildVersion, buildVersionOfFile } from '../../../../src/network/chunks/index.ts';
-import { openFrame } from '../../../../src/validator/learn/loops/round-files.ts';
+import { openFrame } from '../../../../src/validator/learn/loops/common-rounds/weights/round-files.ts';
 
 describe('a version that is cut from a file', () => {
   it.each([1, 255, 256, 257, 1024, 1500])('is that of the same %i weights in memory', async (count) => {

@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
-import { completeSpec, WrittenSpec } from '../../../../src/api/index.ts';
+import { completeSpec, WrittenSpec, withValue } from '../../../../src/api/index.ts';
 import { MAX_WEIGHTS } from '../../../../src/ml/learning/model/layer-sizes.ts';
-import { agreedSpecOf, modelProblems } from '../../../../src/network/joint/index.ts';
+import { agreedSpecOf, modelProblems, signedModelOf } from '../../../../src/network/joint/index.ts';
 import { MAX_AGREED_WEIGHTS } from '../../../../src/network/joint/model-size.ts';
 import { MODEL, SPEC } from './owners.ts';
 import { withLocalFields } from './signed-spec.ts';
@@ -13,6 +13,12 @@ const onBase = (pretrained: object) => ({
   data: { partition: 'own', text: ['note'], schema: { classes: ['no', 'yes'] } },
 });
 const revision = 'a'.repeat(40);
+
+it('reads a stored agreement that has a removed field', () => {
+  const { spec } = agreedSpecOf(SPEC);
+  const stored = withValue(spec, 'learning.inRounds', false);
+  expect([modelProblems(stored), signedModelOf({ spec: stored })]).toEqual([[], signedModelOf({ spec })]);
+});
 
 describe('a model of an agreement', () => {
   it.each([[MODEL.spec], [agreedSpecOf(onBase({ hub: 'some/model', revision })).spec]])('is accepted', (spec) => {

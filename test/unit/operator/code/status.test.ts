@@ -45,12 +45,6 @@ function charterCode(model: Model): CharterModel['code'] {
 }
 
 describe('a Model with code', () => {
-  it('remembers whose rows were limited when its training pods are gone', () => {
-    const model = judged(judged(codeModel(), four(ENDED)), four(ENDED, { ...ENDED, areRowsLimited: true }));
-    expect(judged(model, four(STORED)).status.code?.limited).toEqual(['d']);
-    expect(finished().status.code).not.toHaveProperty('limited');
-  });
-
   it('names the version to pull as the served one, also while the gate holds a newer one back', () => {
     expect(finished().status?.servedVersion?.age).toBe(20);
     const [worse, approved] = [version(30), version(20)];
@@ -147,11 +141,7 @@ describe('the end of a run', () => {
     const model = finished();
     expect(states(model)).toEqual(['True Reconciled', 'False RoundsCompleted']);
     expect(model.status.code).toEqual({ rounds: 20, finished: expect.any(String) });
-    expect(charterCode(model)).toEqual({
-      tokenDigest: 'digest',
-      isFinished: true,
-      best: { version: version(20).cid, age: 20 },
-    });
+    expect(charterCode(model)).toEqual({ tokenDigest: 'digest', isFinished: true });
     expect(verbs({ ...started(fleet(codeModel())), model })).toEqual(['delete', 'delete', 'delete', 'delete']);
   });
 
@@ -193,7 +183,10 @@ describe('the end of a run', () => {
   });
 
   it('keeps the rounds of code that has finished early, when validators restart and know only the spec', () => {
-    const model = twice(four({ ...ENDED, age: 6, firstAge: 0, rounds: 6 }), modelWith(codeSpec({ rounds: 20 })));
+    const model = twice(
+      four({ ...ENDED, age: 6, firstAge: 0, rounds: 6, commonRounds: { round: 6, members: [] } }),
+      modelWith(codeSpec({ rounds: 20 })),
+    );
     const restarted = judged(model, four({ ...ENDED, age: 6, rounds: 20 }));
     expect(restarted.status.code).toMatchObject({ round: 6, rounds: 6 });
   });
@@ -241,7 +234,8 @@ describe('the end of a run', () => {
 });
 
 describe('the rounds in the status', () => {
-  const at = (age: number, more: Partial<ModelReport>) => four({ ...STORED, age, firstAge: 0, ...more });
+  const at = (age: number, more: Partial<ModelReport>) =>
+    four({ ...STORED, age, firstAge: 0, commonRounds: { round: age - (more.firstAge ?? 0), members: [] }, ...more });
   const ofEighteen = () => judged(judged(codeModel(), at(18, { rounds: 18 })), at(18, { rounds: 18, hasEnded: true }));
 
   it('are those that were trained, although the last version has a higher number', () => {
@@ -265,57 +259,14 @@ describe('the rounds in the status', () => {
   });
 });
 
-describe('code whose validators refuse each other', () => {
-  const refusal = { by: 'd', of: 'a', weights: 10, judged: 15, lasting: true, versions: 0 };
-  const dispute = { refusals: [refusal], isDeadlocked: false, hasGivenUp: false };
-  const GIVEN_UP = {
-    age: 20,
-    dispute: { refusals: [{ ...refusal, versions: 3 }], isDeadlocked: true, hasGivenUp: true },
-  };
-
-  it('has a condition and an event, and keeps the refusals when the run is over and validators restart', () => {
-    const reports = four(ENDED, { ...ENDED, dispute });
-    const first = judged(codeModel(), reports);
-    expect(modelEvents(undefined, first.status)).toContainEqual(
-      expect.objectContaining({ type: 'Warning', reason: 'WeightsRefused' }),
+describe('a stored run that has ended without its last version', () => {
+  it('goes on', () => {
+    const { status, ...model } = finished();
+    const conditions = status.conditions?.map((one) =>
+      one.type === 'Learning' ? { ...one, reason: 'VersionsRejected' } : one,
     );
-    const later = judged(judged(first, reports), four(STORED));
-    expect(later.status.refusals).toEqual([refusal]);
-    expect(messageOf(later, 'Cooperating')).toMatch(/^d has refused the weights of a 10 of 15 times\..*commonRounds/);
-    expect(findCondition(finished(), 'Cooperating')).toBeUndefined();
-  });
-
-  it('clears the condition when the weights are merged again', () => {
-    const recovered = { dispute: { ...dispute, refusals: [{ ...refusal, judged: 40, lasting: false }] } };
-    const model = judged(judged(codeModel(), four({}, { dispute })), four({}, recovered));
-    expect(findCondition(model, 'Cooperating')?.status).toBe('True');
-  });
-
-  it.each([
-    ['without any version', {}, 'False'],
-    ['with an earlier version', STORED, 'True'],
-  ])('ends %s, frees its pods, and stays ended', (_, stored, ready) => {
-    const model = judged(judged(codeModel(), four({ ...stored, ...GIVEN_UP })), four({ ...stored, hasEnded: true }));
-    expect(findCondition(model, 'Ready')?.status).toBe(ready);
-    expect(messageOf(model, 'Learning')).toContain('could not be certified. d has rejected 3 versions of a');
-    expect(verbs({ ...started(fleet(codeModel())), model })).toEqual(Array(4).fill('delete'));
-    const problems = problemsOf({ models: [model], fleets: [], nodes: [], shards: [] }, NOW);
-    expect(problems.map(({ reason }) => reason)).toEqual(['VersionsRejected']);
-  });
-
-  it('is not ended by the word of one validator', () => {
-    expect(judged(codeModel(), four({}, GIVEN_UP)).status.code).not.toHaveProperty('finished');
-  });
-
-  it('begins anew with another spec', () => {
-    const model = judged(
-      edited(judged(codeModel(), four(GIVEN_UP)), codeSpec({ rounds: 30 })),
-      four({ ...GIVEN_UP, generation: 1 }),
-    );
-    expect([model.status.refusals, model.status.code?.uncertified, findCondition(model, 'Cooperating')]).toEqual(
-      Array(3).fill(undefined),
-    );
-    expect(verbs(fleet(model))).toContain('create');
+    expect(verbs(fleet({ ...model, status }))).not.toContain('create');
+    expect(verbs(fleet({ ...model, status: { ...status, conditions } }))).toContain('create');
   });
 });
 

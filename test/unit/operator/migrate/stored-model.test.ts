@@ -2,18 +2,22 @@ import { readFileSync } from 'node:fs';
 import { describe, expect, test } from 'vitest';
 import {
   ANNOTATIONS,
-  API_VERSION,
+  API_VERSION, fieldAt, 
   KINDS,
   ModelSpec,
   settingsOf,
-  WrittenSpec,
+  WrittenSpec,withValue,
   withValue,
 } from '../../../../src/api/index.ts';
+import { defined } from '../../../../src/lib/base/index.ts';
 import { sha256OfJson } from '../../../../src/ml/learning/index.ts';
 import type { Model } from '../../../../src/operator/kinds.ts';
 import { migrated, needsMigration } from '../../../../src/operator/migrate/stored-model.ts';
 import { modelWarnings } from '../../../../src/operator/model/written-spec.ts';
 import { effectiveSpec } from '../../../../src/operator/objects/effective-spec.ts';
+import { withoutRemovedFields } from '../../releases/recorded.ts';
+
+const REMOVED = ['learning.inRounds', 'code.completeRounds'];
 
 /** Models as the API server and the operator of 0.6.0 have stored them, each with the digest of the spec that its validators got. */
 const STORED = readFileSync(new URL('../../releases/recorded/0.6.0/models.jsonl', import.meta.url), 'utf8')
@@ -21,8 +25,10 @@ const STORED = readFileSync(new URL('../../releases/recorded/0.6.0/models.jsonl'
   .split('\n')
   .map((line) => {
     const { title, digest, ...rest } = JSON.parse(line);
-    const model: Model = { apiVersion: API_VERSION, kind: 'Model', metadata: { name: 'one' }, ...rest };
-    return { title: String(title), digest: String(digest), model };
+    const spec = withoutRemovedFields(rest.spec);
+    const model: Model = { apiVersion: API_VERSION, kind: 'Model', metadata: { name: 'one' }, ...rest, spec };
+    const removed = Object.fromEntries(REMOVED.map((path) => [path, fieldAt(rest.spec, path)]));
+    return { title: String(title), digest: String(digest), model, removed };
   });
 const stored = (title: string): Model => STORED.find((one) => one.title === title)!.model;
 
@@ -32,17 +38,18 @@ function written(model: Model): Model {
   return { ...model, metadata, spec: WrittenSpec.parse(spec), status: { observedGeneration: 2 } } as Model;
 }
 
-function digestOf(model: Model): string {
+/** @param removed the values of the fields that the API server no longer gives out */
+function digestOf(model: Model, removed: object = {}): string {
   const { serving: _, ...spec } = effectiveSpec(model);
-  return sha256OfJson(spec);
+  return sha256OfJson(Object.entries(defined(removed)).reduce<Record<string, unknown>>((all, [path, value]) => withValue(all, path, value), spec));
 }
 
 describe('a Model that 0.6.0 has stored', () => {
   test('gives validators the same spec before and after its migration, which the API server accepts', () => {
     expect(STORED.length).toBeGreaterThan(150);
-    for (const { title, digest, model } of STORED) {
+    for (const { title, digest, model, removed } of STORED) {
       const after = written(model);
-      expect([digestOf(model), digestOf(after)], title).toEqual([digest, digest]);
+      expect([digestOf(model, removed), digestOf(after, removed)], title).toEqual([digest, digest]);
       expect(after.spec, title).toEqual(migrated(model).spec);
       expect(KINDS.Model.violatedTransitions(after, model), title).toEqual([]);
     }

@@ -2,11 +2,9 @@ import { createHash } from 'node:crypto';
 import { rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { pino } from 'pino';
 import { expect, test } from 'vitest';
 import type { CharterModel } from '../../../../src/network/membership/index.ts';
 import { votingSetOf } from '../../../../src/network/trust/index.ts';
-import { startValidator } from '../../../../src/validator/index.ts';
 import { patient } from '../../../time-limits.ts';
 import { digits, eventually } from '../flock.ts';
 import { fleetOf } from './scripted-fleet.ts';
@@ -18,7 +16,7 @@ const modelWith = (code: object, generation = 1): CharterModel => ({
   ...digits({
     data: { partition: 'own' },
     code: { runtime: 'local', ...code },
-    learning: { waitMilliseconds: 50, fanout: 3, merge: 'pooled', compression: { bits: 32 } },
+    learning: { waitMilliseconds: 50, commonRounds: {} },
     versions: { everyAge: 5, minimumVoters: 1 },
     serving: { version: 'best', gate: {} },
   }),
@@ -176,27 +174,4 @@ test('failures of the code are shown, and end when it works', async () => {
   failure = undefined;
   await fleet.until('the end', ({ hasEnded, problem }) => hasEnded === true && problem === undefined);
   expect(rounds).toEqual([1, 2]);
-});
-
-test.each([
-  { learning: {}, isLeftOut: true, merged: 0.5 },
-  { learning: { clip: 'none' }, isLeftOut: false, merged: (0.5 + 0.5 - 2.2) / 3 },
-] as const)('far weights count fully, or a warning names their sender: $learning', async (expected) => {
-  await using fleet = await fleetOf(3);
-  const model = modelWith({ rounds: 2, completeRounds: true });
-  await fleet.apply({ ...model, spec: { ...model.spec, learning: { ...model.spec.learning, ...expected.learning } } });
-  const warnings: string[] = [];
-  const log = pino({ level: 'warn' }, { write: (line) => warnings.push(line) });
-  for (const bird of fleet.birds) await fleet.flock.start(bird, {}, (options) => startValidator({ ...options, log }));
-  let merged: number | undefined;
-  for (const [at, trained] of [0.5, 0.5, -2.2].entries())
-    fleet.startPod(at, (task, [weights]) => {
-      if (task.do === 'start') return { tensors: vector(0) };
-      if (task.do === 'evaluate') return { result: { loss: Math.abs(1 - weights!.data[0]!) } };
-      if (at === 0 && task.round === 2) merged = weights!.data[0];
-      return { tensors: vector(trained), result: { rows: 10 } };
-    });
-  expect(await eventually('the second round', 45, async () => merged)).toBeCloseTo(expected.merged, 5);
-  const sender = fleet.birds[2]!.member.peerId;
-  expect(warnings.some((line) => line.includes('out of the round') && line.includes(sender))).toBe(expected.isLeftOut);
 });

@@ -98,9 +98,6 @@ const task = new ModelTask(
     ages: () => [],
     reports: () => [],
     send: async () => undefined,
-    roundFiles() {
-      throw new Error('The Model has no code.');
-    },
     judged: () => undefined,
     aged: ({ progress }) => {
       unsaved++;

@@ -56,9 +56,7 @@ function fakeLearner(init: LearnerInit, size: number, done: string[]): Learner {
     taskSetup: () => Promise.reject(new ModelError('it has no mathematics')),
     beginRound: async () => undefined,
     saveTrained: () => Promise.reject(new ModelError('it has no code')),
-    change: () => Promise.reject(new ModelError('it has no code')),
     endRun: () => Promise.reject(new ModelError('it has no code')),
-    mergeAgain: async () => undefined,
     openRound: async () => undefined,
     closeRound: async () => ({ isApplied: false, refused: [] }),
     clearMomentum: async () => {},
@@ -113,9 +111,6 @@ function task(
     ages: () => [],
     reports: () => [],
     send: async () => undefined,
-    roundFiles() {
-      throw new Error('The Model has no code.');
-    },
     judged: () => undefined,
     aged: () => undefined,
     random: () => 0.5,

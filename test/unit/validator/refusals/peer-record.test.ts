@@ -2,8 +2,8 @@ import { describe, expect, it } from 'vitest';
 import { PeerRecord } from '../../../../src/validator/refusals/peer-record.ts';
 
 /** One verdict each second, where `x` is a refusal. @returns the summary after each */
-function summaries(verdicts: string, isCode = false) {
-  const record = new PeerRecord({ isCode });
+function summaries(verdicts: string) {
+  const record = new PeerRecord();
   return [...verdicts].map((verdict, second) => {
     record.judged(verdict !== 'x', 1000 * second);
     return record.summary(0);
@@ -25,13 +25,8 @@ describe('the record of a peer', () => {
     expect(all.slice(-2)).toMatchObject([{ lasting: true }, undefined]);
   });
 
-  it('tells of each refused round of code, and calls three lasting', () => {
-    expect(summaries('.xxx', true).map((one) => one?.lasting)).toEqual([undefined, false, false, true]);
-    expect(summaries(`xxx${'.'.repeat(30)}`, true).at(-1)).toMatchObject({ weights: 3, judged: 33, lasting: false });
-  });
-
   it('counts each rejected height once, until a version is certified', () => {
-    const record = new PeerRecord({ isCode: false });
+    const record = new PeerRecord();
     for (const height of [100, 200, 200, 300]) record.rejected(height, 100);
     expect(record.summary(100)).toMatchObject({ versions: 2, height: 300 });
     expect(record.summary(300)).toBeUndefined();

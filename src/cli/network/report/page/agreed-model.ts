@@ -1,9 +1,9 @@
 /** What a Model is, what it reads, and what that tells other owners. Pure. */
 import {
   type DataSchema,
-  hasCommonRounds,
   hasOwnProbe,
   hasSecureSum,
+  isAsynchronous,
   isTabular,
   type ModelSpec,
   maxShareOf,
@@ -37,11 +37,11 @@ export function agreedPart(model: StudiedModel, { chain }: Study): Content {
       ['It reads', readsText(spec)],
       ['It predicts', code === undefined && labelText(spec)],
       ['Held-out rows', code === undefined && heldOutRowsText(spec)],
-      ['Training', trainingText(spec, termsOfRun(model, chain))],
+      ['Training', trainingText(spec, model, termsOfRun(model, chain))],
       ['Privacy', privacyText(spec)],
       ['Secure sum', hasSecureSum(spec) && SUM_TEXT],
       ['Absent sites', skipsAbsentOwners(spec) && SKIPPING_TEXT],
-      ['Other owners see', seenText(spec)],
+      ['Other owners see', seenText(spec, model)],
       [
         'Outside workers',
         learning.workers && 'Each owner may invite outsiders to compute. They see the weights and the shared rows.',
@@ -100,12 +100,17 @@ function heldOutRowsText(spec: ModelSpec): string {
     : `Validation and test rows come from a data set that all owners can read: ${data?.source.builtin ?? data?.source.url ?? 'see the appendix'}.`;
 }
 
-function trainingText(spec: ModelSpec, terms: readonly Terms[]): string {
-  if (!hasCommonRounds(spec))
+/** The versions of stored code may be from gossip. */
+const hadCommonRounds = ({ spec, rounds }: StudiedModel): boolean =>
+  (spec?.learning.commonRounds ?? rounds) !== undefined;
+
+function trainingText(spec: ModelSpec, model: StudiedModel, terms: readonly Terms[]): string {
+  if (!hadCommonRounds(model))
     return 'Without common rounds. Each site trains, and decides by itself which weights of the others it merges into its own.';
   const limit = hasSecureSum(spec) ? '' : limitText(terms);
   const shares = weighsByRows(spec) ? `by the numbers of rows that they state${limit}` : 'with equal shares';
-  return `In common rounds (federated averaging). All sites train from the same weights, and average the results ${shares}.`;
+  const late = isAsynchronous(spec) ? ' While a site is slow, its last change stands in.' : '';
+  return `In common rounds (federated averaging). All sites train from the same weights, and average the results ${shares}.${late}`;
 }
 
 /** The default limit depends on the number of owners, so it can have changed during a run. */
@@ -163,11 +168,11 @@ const SUM_TEXT =
 const SKIPPING_TEXT =
   'More than two thirds of the sites go on while the rest are away. Sums with and without a site show its change, which then only its noise protects.';
 
-function seenText(spec: ModelSpec): string {
+function seenText(spec: ModelSpec, model: StudiedModel): string {
   if (hasSecureSum(spec))
     return `Only sums over all sites: of the trained weights, ${weighsByRows(spec) ? 'the numbers of rows, ' : ''}and the measured figures. Of one site, they see its votes, when it trains or gets new rows, and whether it has rows and a loss.`;
   const rows = hasOwnProbe(spec.data) ? 'its own' : 'the shared';
-  const losses = hasCommonRounds(spec) ? [`its losses on ${rows} validation rows`] : [];
+  const losses = hadCommonRounds(model) ? [`its losses on ${rows} validation rows`] : [];
   const figures = spec.code
     ? ['and the metrics that its code measures.']
     : [...losses, `and its metrics on ${rows} test rows.`];
@@ -196,7 +201,8 @@ function presetOf(spec: ModelSpec): object {
 }
 
 /** Every field that the table of columns does not have. */
-export function settingsOf({ agreed, spec }: StudiedModel): Content {
+export function settingsOf(model: StudiedModel): Content {
+  const { agreed, spec } = model;
   const flat = (value: unknown, path: string): readonly string[] =>
     isRecord(value) && Object.keys(value).length > 0
       ? Object.entries(value).flatMap(([field, inner]) => flat(inner, path === '' ? field : `${path}.${field}`))
@@ -215,8 +221,8 @@ export function settingsOf({ agreed, spec }: StudiedModel): Content {
       replaced.length > 0 && ['The preset trains with these values instead: ', shown(replaced)],
       spec?.architecture.pretrained && 'A pretrained model has defaults of its own for the optimizer and the batches. ',
       spec &&
-        hasCommonRounds(spec) &&
-        `Common rounds use no setting for ${realSettingsOf(spec).bits === 32 || hasSecureSum(spec) ? 'compression, ' : ''}peers or merges${hasSecureSum(spec) ? ', and a secure sum uses no learning.clip' : ''}.`,
+        hadCommonRounds(model) &&
+        `Common rounds use no setting for ${realSettingsOf(spec).bits === 32 ? 'compression, ' : ''}peers or merges${hasSecureSum(spec) ? ', and a secure sum uses no learning.clip' : ''}.`,
     ),
   ];
 }

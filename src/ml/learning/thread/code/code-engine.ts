@@ -1,11 +1,10 @@
 /** Assembles a Model with `spec.code` in the training thread. It loads neither TensorFlow.js nor a feature. */
-import { hasCommonRounds, weighsByRows } from '../../../../api/index.ts';
+import { weighsByRows } from '../../../../api/index.ts';
 import { free } from '../../../../lib/base/index.ts';
 import { littleEndian } from '../../../../lib/codec/index.ts';
 import { ModelError } from '../../../data/errors.ts';
-import type { Decoded } from '../../exchange/frame.ts';
-import { layoutOf, mergeInto } from '../../model/weight-layout.ts';
-import type { LearnerFacts, LearnerInit, MergeOutcome, Sender, Snapshot, Updated } from '../../types.ts';
+import { layoutOf } from '../../model/weight-layout.ts';
+import type { LearnerFacts, LearnerInit, Snapshot, Updated } from '../../types.ts';
 import { Core } from '../core/core.ts';
 import type { Handlers } from '../core/operation.ts';
 import { coreOperations } from '../core/operations.ts';
@@ -17,7 +16,7 @@ import { writeWeights } from './weights-file.ts';
 export type CodeEngine = Handlers<Operations> & LearnerFacts;
 
 /**
- * A round has two updates. `update(1)` trains. `update(0)` settles the round, once the models of others are merged. Only settled weights
+ * A round has two updates. `update(1)` trains. `update(0)` settles the round, once its result is loaded. Only settled weights
  * are evaluated, saved and proposed. They take the place of the running average, which would lag far behind in a run of twenty rounds.
  * @throws CodeFailedError, CodeGoneError; ModelError if `resume` does not fit
  */
@@ -32,8 +31,7 @@ export function createCodeEngine(
   const finishRound = (): void => {
     takenEarly = outcomeOf(() => core.update(1));
   };
-  const settled = (): Float32Array => core.participant.average;
-  const model: CodeModel = new CodeModel(init, partition, call, started, start, { settled, finishRound });
+  const model: CodeModel = new CodeModel(init, partition, call, started, start, { finishRound });
   const core: Core = new Core(model, start, [
     {
       steps: ({ train }) => ({
@@ -50,10 +48,10 @@ export function createCodeEngine(
 
   const weightsOf = (snapshot: Snapshot | undefined): Float32Array =>
     core.weightsOf(snapshot && model.opened(snapshot));
-  // In common rounds, ages are exact, so the code is told the round of the weights that it measures.
+  // The code is told the round of the weights that it measures.
   const scoreOf = (snapshot: Snapshot | undefined): CodeEvaluation =>
     (snapshot?.file === undefined ? undefined : model.knownScoreOf(snapshot.file)) ??
-    model.score(weightsOf(snapshot), hasCommonRounds(init.spec) ? snapshot?.age : undefined);
+    model.score(weightsOf(snapshot), snapshot?.age);
   const own: Partial<Handlers<Operations>> = {
     beginRound: () => void model.begin(core.participant.own.flat, core.age),
     update(leased) {
@@ -66,30 +64,21 @@ export function createCodeEngine(
       model.takeTrained();
       core.load(model.opened(snapshot));
     },
-    change: () => model.framing.encodeChange(core.participant.own.flat, core.age),
-    merge: (bytes, sender) => merge(core, bytes, sender),
-    mergeAgain(bytes, share) {
-      if (!model.guard.hasClipped) mergeAgain(core.participant.own.flat, model.framing.decode(bytes), share);
-    },
     evaluate(snapshot) {
       // This is called regularly, so a pod that has gone is noticed even while nothing is trained.
       call('check');
       return snapshot === undefined ? core.evaluate() : scoreOf(snapshot);
     },
-    ...(hasCommonRounds(init.spec) && {
-      trainedWeights: () => withTrained(model, (trained) => littleEndian(trained.slice())),
-      saveTrained: (file) => withTrained(model, (trained) => writeWeights(file, trained)),
-      // Harmful weights can make the code raise an error. They lose their contest then, and the rounds go on.
-      validate: (snapshot) => orNaN(() => scoreOf(snapshot).rank),
-      score(snapshot) {
-        const harm = orNaN(() => scoreOf(snapshot).harm);
-        return { loss: harm, accuracy: Number.NaN };
-      },
-    }),
-    endRun: (result, isCommon) => model.endRun(weightsOf(result), result.age, isCommon),
+    trainedWeights: () => withTrained(model, (trained) => littleEndian(trained.slice())),
+    saveTrained: (file) => withTrained(model, (trained) => writeWeights(file, trained)),
+    // Harmful weights can make the code raise an error. They lose their contest then, and the rounds go on.
+    validate: (snapshot) => orNaN(() => scoreOf(snapshot).rank),
+    score(snapshot) {
+      const harm = orNaN(() => scoreOf(snapshot).harm);
+      return { loss: harm, accuracy: Number.NaN };
+    },
+    endRun: (result) => model.endRun(weightsOf(result), result.age),
     snapshot: () => ({ ...core.snapshot(), age: model.settledAge }),
-    // The last version must have the last round.
-    best: (limit) => (model.hasEnded ? undefined : core.best(limit)),
     analyze: (snapshot) => ({
       rows: 0,
       metrics: scoreOf(snapshot).metrics ?? {},
@@ -110,7 +99,6 @@ const described = (trained: Updated, model: CodeModel, isWeighed: boolean): Upda
   ...trained,
   ...(isWeighed && model.rows !== undefined && { rows: model.rows }),
   ...(model.isIdle && (model.endsBy(trained.age - 1) ? { isEmpty: true } : { rows: 0 })),
-  ...(model.endsBy(trained.age) && { isLast: true }),
 });
 
 function withTrained<Result>(model: CodeModel, use: (trained: Float32Array) => Result): Result {
@@ -125,13 +113,10 @@ function withTrained<Result>(model: CodeModel, use: (trained: Float32Array) => R
 
 function settle(core: Core, model: CodeModel): Updated {
   const { flat, age } = core.participant.own;
-  if (!model.guard.settles(() => orNaN(() => model.score(flat).loss))) flat.set(core.participant.average);
   const { loss } = model.checked(flat, 'the merged weights');
-  core.participant.load(flat, age);
   model.settledAge = age;
   const { rounds, hasEnded } = model;
-  // With `isLeased`, the core validates the weights.
-  return { age, loss, isLeased: true, ...(rounds !== undefined && { rounds }), ...(hasEnded && { end: 'earlier' }) };
+  return { age, loss, ...(rounds !== undefined && { rounds }), ...(hasEnded && { end: 'earlier' }) };
 }
 
 function orNaN(measure: () => number | undefined): number {
@@ -141,25 +126,6 @@ function orNaN(measure: () => number | undefined): number {
     if (error instanceof EvaluationError) return Number.NaN;
     throw error;
   }
-}
-
-/** Weights that make the code raise an error are refused, but their sender is not blamed. */
-function merge(core: Core, bytes: Uint8Array, sender: Sender | undefined): MergeOutcome {
-  try {
-    return core.merge(bytes, sender);
-  } catch (error) {
-    if (!(error instanceof EvaluationError)) throw error;
-    const unjudged = { distance: Number.NaN, gain: Number.NaN };
-    return { ...unjudged, age: core.age, accepted: false, isNews: false, reason: error.message };
-  }
-}
-
-function mergeAgain(own: Float32Array, decoded: Decoded, share: number): void {
-  const weights = decoded.isValid ? decoded.payload.weights : undefined;
-  if (weights === undefined) throw new RangeError('Only frames that this round has accepted can be merged again.');
-  // A merge with the share 1 could leave traces of the own weights in the last bits.
-  if (share === 1) own.set(weights);
-  else mergeInto(own, weights, share);
 }
 
 function outcomeOf<Result>(run: () => Result): () => Result {

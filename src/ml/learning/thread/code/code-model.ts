@@ -1,18 +1,15 @@
-import { hasCommonRounds } from '../../../../api/index.ts';
 import { dropOldest } from '../../../../lib/base/index.ts';
 import { allFinite, type NamedTensor } from '../../../../lib/codec/index.ts';
 import { Checksums } from '../../../../lib/disk/index.ts';
 import type { CodeFacts, CodeStarted, RunEnd } from '../../code-types.ts';
 import { CodeFailedError } from '../../errors.ts';
 import type { Trainee } from '../../exchange/trainee.ts';
-import { describe, fromTensors, type Layout, layoutOf, mergeInto } from '../../model/weight-layout.ts';
+import { describe, fromTensors, type Layout, layoutOf } from '../../model/weight-layout.ts';
 import type { Evaluation, ModelInit, Snapshot, TrainingSlot } from '../../types.ts';
 import { BestWeights } from '../core/best-weights.ts';
 import type { Exchange, StepPolicy, Trainable } from '../core/trainable.ts';
 import type { CallCode } from './remote-code.ts';
 import { printedOf, warningsOfResult } from './result-checks.ts';
-import { type RoundFraming, roundFraming } from './round-frame.ts';
-import { RoundGuard } from './round-guard.ts';
 import { checkSameTensors } from './same-tensors.ts';
 import { partsOfFile, readWeights } from './weights-file.ts';
 
@@ -23,7 +20,7 @@ const MAX_EVALUATIONS = 128;
 export class EvaluationError extends CodeFailedError {}
 
 export interface CodeEvaluation extends Evaluation {
-  /** Whether the code has given a loss that cannot be used, or none where one is needed. */
+  /** Whether the code has given a loss that is not a number. */
   readonly isBroken: boolean;
   /** The figure by which versions are chosen. Without one, the last is the best. */
   readonly rank: number | undefined;
@@ -33,8 +30,6 @@ export interface CodeEvaluation extends Evaluation {
 
 /** The core that has the weights of the model. */
 export interface CoreOfCode {
-  /** The weights that the last round has left. */
-  readonly settled: () => Float32Array;
   /** Waits for the round that has begun, and takes its result out of the shared memory. */
   readonly finishRound: () => void;
 }
@@ -46,11 +41,9 @@ export class CodeModel implements Trainable {
   readonly steps: StepPolicy;
   readonly validation: BestWeights;
   readonly facts: CodeFacts;
-  readonly guard: RoundGuard;
-  readonly framing: RoundFraming;
   /** The evaluation of the first weights. */
   readonly baseline: CodeEvaluation;
-  /** The age of the weights that the last round has left, after those of the others were merged. */
+  /** The age of the weights that the last round has left. */
   settledAge = 0;
   /** The number of rows of the last round, if the code has told it. */
   rows: number | undefined;
@@ -71,7 +64,7 @@ export class CodeModel implements Trainable {
   /** The round that the code is training. The shared memory belongs to the code meanwhile. */
   #begun: number | undefined;
   #hasTrained = false;
-  /** In common rounds, the result of the last training, until it is taken. It stays in the shared memory until something else needs that. */
+  /** The result of the last training, until it is taken. It stays in the shared memory until something else needs that. */
   #trained: Float32Array | undefined;
 
   /**
@@ -89,9 +82,7 @@ export class CodeModel implements Trainable {
     const { tensors, rounds, frozen, method, hasScores } = started;
     this.#hasLocal = method?.hasLocal === true;
     this.#firstChecksum = this.#checksumOf(start);
-    // Messages carry the uid, so those of a validator with other frozen tensors are refused.
-    this.init =
-      frozen === undefined ? init : { ...init, uid: `${init.uid} with frozen tensors ${frozen.slice(0, 16)}` };
+    this.init = init;
     this.layout = layoutOf(tensors);
     this.#call = call;
     this.#core = core;
@@ -103,17 +94,6 @@ export class CodeModel implements Trainable {
     this.validation = new BestWeights({ ...never, lossOf: (weights) => this.score(weights).loss });
     this.baseline = this.checked(start, 'the first weights');
     this.facts = { rounds, frozen, method, ...(hasScores && { hasScores }), baselineLoss: this.baseline.loss };
-    const trainee = {
-      baselineLoss: this.baseline.loss,
-      referenceLoss: (weights: Float32Array) => this.score(weights).loss,
-      mergedReferenceLoss: (weights: Float32Array, received: Float32Array, share: number) => {
-        mergeInto(this.#share(weights), received, share);
-        return this.score(this.#shared).loss;
-      },
-    };
-    const { settled } = core;
-    this.framing = roundFraming({ model: this.init.uid, layout: this.layout, settled });
-    this.guard = new RoundGuard({ trainee, settled, clips: init.spec.learning.clip !== 'none' });
   }
 
   /** The number of rounds of the run, if it is known. */
@@ -149,9 +129,7 @@ export class CodeModel implements Trainable {
       train,
       referenceLoss: (weights) => this.score(weights).loss,
     };
-    // The running average is replaced after each round, so it needs no evaluations to protect it from drift.
-    const average = { keepsAverage: true, staysUntrained: hasCommonRounds(this.init.spec), isDrifting: () => false };
-    return { trainee, guard: this.guard, framing: this.framing, ...average };
+    return { trainee, guard: { judge: refuseMerge }, staysUntrained: true, isDrifting: () => false };
   }
 
   /** The same weights with their tensors. Those of a file last only until the next call. @throws ModelError, or the disk's error */
@@ -196,22 +174,20 @@ export class CodeModel implements Trainable {
     const evaluation = this.score(weights, age);
     if (!evaluation.isBroken) return evaluation;
     throw new CodeFailedError(
-      hasCommonRounds(this.init.spec)
-        ? `The loss of ${what} is not finite. Lower the learning rate. A site without validation rows should report no loss.`
-        : `The loss of ${what} is missing, negative or not finite. Let the evaluation return a loss of 0 or more, or lower the learning rate. A new Model with common rounds takes any finite loss, or none.`,
+      `The loss of ${what} is not finite. Lower the learning rate. A site without validation rows should report no loss.`,
     );
   }
 
   /** See the operation. @throws CodeFailedError, CodeGoneError */
-  endRun(weights: Float32Array, age: number, isCommon: boolean): RunEnd {
-    const evaluation = this.score(weights, isCommon ? age : undefined);
+  endRun(weights: Float32Array, age: number): RunEnd {
+    const evaluation = this.score(weights, age);
     const { metrics, otherMetrics, rank } = evaluation;
     // The newest result was measured a moment ago.
-    const now = isCommon && age < this.settledAge && rank !== undefined ? this.#evaluate(weights, age).rank : rank;
+    const now = age < this.settledAge && rank !== undefined ? this.#evaluate(weights, age).rank : rank;
     const hasFirstWeights = this.#checksumOf(weights) === this.#firstChecksum;
     const best = this.init.spec.code?.best;
     const printed = printedOf(best, evaluation, this.baseline);
-    const mismatch = isCommon ? this.#call('finish', this.#tensorsOf(weights), this.#roundOf(age), printed) : undefined;
+    const mismatch = this.#call('finish', this.#tensorsOf(weights), this.#roundOf(age), printed);
     const ranks = { first: this.baseline.rank, inItsRound: rank, now: mismatch === undefined ? now : undefined };
     const warnings = warningsOfResult({ best, hasFirstWeights, ...ranks });
     return { metrics: { ...metrics, ...otherMetrics }, warnings, mismatch };
@@ -227,7 +203,7 @@ export class CodeModel implements Trainable {
     if ('error' in result) throw new EvaluationError(`The code has failed in an evaluation: ${result.error}`);
     const { spec } = this.init;
     const { loss: told, metrics, otherMetrics } = result;
-    const isBroken = hasCommonRounds(spec) ? Number.isNaN(told) : !((told ?? Number.NaN) >= 0);
+    const isBroken = Number.isNaN(told);
     const loss = isBroken ? undefined : told;
     const ranked = spec.code?.best === undefined ? loss : result.rank;
     return {
@@ -247,12 +223,10 @@ export class CodeModel implements Trainable {
     const { tensors, rows, loss, isFinished, isIdle = false } = result;
     const what = `the weights of round ${round}`;
     const trained = flatWeightsOf(tensors, this.layout, what);
-    // The average is evaluated anyway. This names code that is broken from its start, or that may have spoiled an average.
-    if (!this.#hasTrained || this.guard.evaluatesAll)
-      this.checked(trained, what, hasCommonRounds(this.init.spec) ? age + 1 : undefined);
+    // The average is evaluated anyway. This names code that is broken from its start.
+    if (!this.#hasTrained) this.checked(trained, what, age + 1);
     this.#hasTrained = true;
-    if (hasCommonRounds(this.init.spec)) this.#trained = trained;
-    else weights.set(trained);
+    this.#trained = trained;
     this.rows = rows;
     this.isIdle = isIdle;
     if (isFinished) this.#finishedAfter = isIdle ? round - 1 : round;
@@ -296,6 +270,10 @@ export class CodeModel implements Trainable {
       data: shared.subarray(offset, offset + length),
     }));
   }
+}
+
+function refuseMerge(): never {
+  throw new RangeError('The weights of code are averaged only in common rounds.');
 }
 
 /** @throws CodeFailedError that names the first tensor that differs from the layout, or is not finite */

@@ -14,7 +14,7 @@ export interface StepPolicy extends Pick<Trainee, 'train'> {
 /** How a Participant trains a model, and judges those of others. */
 export type Exchange = Pick<
   ParticipantOptions,
-  'trainee' | 'guard' | 'outliers' | 'isDrifting' | 'framing' | 'keepsAverage' | 'staysUntrained' | 'warn'
+  'trainee' | 'guard' | 'outliers' | 'isDrifting' | 'staysUntrained' | 'warn'
 >;
 
 /**

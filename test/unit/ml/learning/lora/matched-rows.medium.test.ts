@@ -13,7 +13,12 @@ async function longSteps(index: number, inRounds: boolean): Promise<boolean[]> {
   const cache = mkdtempSync(join(tmpdir(), 'matched-rows-'));
   onTestFinished(() => rmSync(cache, { recursive: true, force: true }));
   const options = { data: jsonLines(ROWS), partition: { index, of: 2 } };
-  const engine = await loraEngine('llama', cache, { learning: { inRounds, localSteps: 1 } }, options);
+  const engine = await loraEngine(
+    'llama',
+    cache,
+    { learning: { ...(inRounds && { commonRounds: {} }), localSteps: 1 } },
+    options,
+  );
   onTestFinished(() => engine.dispose());
   using next = vi.spyOn(TrainingRows.prototype, 'next');
   const lengths = Array.from({ length: 12 }, () => {
@@ -26,7 +31,7 @@ async function longSteps(index: number, inRounds: boolean): Promise<boolean[]> {
 it.each([
   [true, 0, 2],
   [false, 3, 12],
-])('with inRounds: %s, a long row meets a short one in %d to %d of 12 steps', async (inRounds, least, most) => {
+])('in common rounds: %s, a long row meets a short one in %d to %d of 12 steps', async (inRounds, least, most) => {
   const [ours, theirs] = [await longSteps(0, inRounds), await longSteps(1, inRounds)];
   const unequal = ours.filter((isLong, step) => isLong !== theirs[step]).length;
   expect(unequal).toBeGreaterThanOrEqual(least);

@@ -54,7 +54,6 @@ describe('the training thread', () => {
       'judge',
       'load',
       'merge',
-      'mergeAgain',
       'score',
       'validate',
     ]);

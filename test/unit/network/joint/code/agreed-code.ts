@@ -12,7 +12,6 @@ export const LOCAL = {
   config: { rate: '0.1' },
   nodeConfig: [{ node: 'flock-0', config: { rows: 'north.csv' } }],
   timeoutSeconds: 60,
-  completeRounds: true,
   loss: 'val_loss',
   ignoreStrategy: true,
 };

@@ -17,7 +17,7 @@ import {
   ROUND_SUMS_PROTOCOL,
   ROUND_WEIGHTS_PROTOCOL,
 } from '../../../../../src/validator/learn/loops/common-rounds/protocols.ts';
-import { LEARN_PROTOCOL, ROUND_PROTOCOL, VERSIONS_PROTOCOL } from '../../../../../src/validator/member-protocols.ts';
+import { LEARN_PROTOCOL, VERSIONS_PROTOCOL } from '../../../../../src/validator/member-protocols.ts';
 import { patient } from '../../../../time-limits.ts';
 import { eventually } from '../../flock.ts';
 
@@ -52,7 +52,7 @@ async function tryAsk<Request, Reply>(
   }
 }
 
-/** @returns what the seat has said to plain weights on `learn` and `round`, and to a request for a prediction */
+/** @returns what the seat has said to plain weights on `learn`, and to a request for a prediction */
 export async function askForAll(connection: Connection, known: Known): Promise<unknown[]> {
   const { model, digests, versions, weights, chunkBytes } = known;
   for (const digest of digests) await tryAsk(connection, ROUND_WEIGHTS_PROTOCOL, { model, digest, offset: 0 });
@@ -65,7 +65,6 @@ export async function askForAll(connection: Connection, known: Known): Promise<u
   const call = { verb: 'predict', body, cid: versions.at(-1)?.toString(), needsReceipt: true } as const;
   return [
     await tryAsk(connection, LEARN_PROTOCOL, { model, frame: part }),
-    await tryAsk(connection, ROUND_PROTOCOL, { model, round: 1, id: '1', bytes: 4, offset: 0, part }),
     await tryAsk(connection, CHECK_ANSWER_PROTOCOL, { uid: model, call }),
   ];
 }

@@ -16,7 +16,6 @@ export const HARMLESS_PROTOCOLS: Readonly<Record<string, string>> = {
   hello: 'It names the network and the sender.',
   learn: 'It is neither sent nor answered for such a Model.',
   result: 'Buyers get only the results of jobs, in which common rounds are refused.',
-  round: 'It is neither sent nor answered for such a Model.',
   'round-notes': 'Notes have public keys, votes and settled states, and no weights, rows or losses of their author.',
   'round-sums': 'Parts and ballots are masked, and totals are those of all owners.',
   'round-weights': 'Other owners get only settled weights.',

@@ -8,7 +8,7 @@ import {
   type Sketch,
   sketchOf,
 } from '../../../../../src/validator/learn/loops/common-rounds/collectors/sketch.ts';
-import { openFrame } from '../../../../../src/validator/learn/loops/round-files.ts';
+import { openFrame } from '../../../../../src/validator/learn/loops/common-rounds/weights/round-files.ts';
 import { type Node, Simulation } from './simulation.ts';
 
 describe('the check of a sum', () => {

@@ -9,16 +9,6 @@ const learning = { waitMilliseconds: 100, weighByRows: true };
 /** `largeShare` is the share of the last site if it has ten times the rows of each other one. FedAvg would give it 0.77. See docs/how-it-works.md. */
 const DECIDING_ALONE = [
   { name: 'gossip', spec: { data: LOAN_DATA, learning: { ...learning, strategy: 'gossip' } }, largeShare: 0.7 },
-  {
-    name: 'rounds with a deadline',
-    spec: { data: LOAN_DATA, learning: { ...learning, inRounds: true } },
-    largeShare: 0.5,
-  },
-  {
-    name: 'rounds of code',
-    spec: { code: { runtime: 'local' }, learning: { ...learning, strategy: 'gossip' } },
-    largeShare: 0.5,
-  },
 ].map((loop) => ({ ...loop, run: (options: SitesOptions) => runSites(loop.spec, options) }));
 const LOOPS = [...DECIDING_ALONE, { name: 'common rounds', run: runCommonSites, largeShare: 0.77 }];
 

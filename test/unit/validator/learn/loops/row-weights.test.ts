@@ -13,16 +13,6 @@ function weightsAfter(claims: Readonly<Record<string, number | undefined>>): Row
 
 describe('weights by rows', () => {
   it.each([
-    [{ anna: 100, bert: 700 }, true],
-    [{ anna: 100, bert: 900 }, false],
-    [{ anna: 100 }, false],
-    [{ anna: 1000, bert: 1000, foreign: 1000 }, true],
-    [{ foreign: 3000 }, false],
-  ])('know beside %j whether the own rows are limited', (claims, isLimited) => {
-    expect(weightsAfter(claims).isLimited).toBe(isLimited);
-  });
-
-  it.each([
     [250, 0.25],
     [1e12, 1],
     [undefined, 1],

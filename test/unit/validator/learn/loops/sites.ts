@@ -4,23 +4,17 @@ import { VirtualClock } from '../../../../../bench/learning/clock.ts';
 import { mean } from '../../../../../bench/learning/mean.ts';
 import { completeSpec, TrainingSpec, WrittenSpec } from '../../../../../src/api/index.ts';
 import { oneAtATime, seeded } from '../../../../../src/lib/base/index.ts';
-import type { Disk } from '../../../../../src/lib/disk/index.ts';
 import { Participant } from '../../../../../src/ml/learning/exchange/participant.ts';
 import { createStrategy, packingOf } from '../../../../../src/ml/learning/exchange/strategies.ts';
 import type { Learner } from '../../../../../src/ml/learning/index.ts';
 import { layoutOf } from '../../../../../src/ml/learning/model/weight-layout.ts';
-import { createCodeEngine } from '../../../../../src/ml/learning/thread/code/code-engine.ts';
-import type { CallCode } from '../../../../../src/ml/learning/thread/code/remote-code.ts';
 import type { TrainingModel } from '../../../../../src/network/membership/index.ts';
-import type { ModelReport } from '../../../../../src/network/overlay/index.ts';
 import { createValidatorMetrics } from '../../../../../src/validator/context/metrics.ts';
 import { buildLoop, type NeighbourOptions } from '../../../../../src/validator/learn/loops/build-loop.ts';
-import { RoundFiles, readFrame } from '../../../../../src/validator/learn/loops/round-files.ts';
 import type { TrainingLoop } from '../../../../../src/validator/learn/loops/training-loop.ts';
 
 const IDS = ['0', '1', '2', '3'];
 const UPDATE_MS = 100;
-const ROUNDS = 60;
 /** The first weights differ, so that eight bits cannot hold them exactly. */
 const START = Float32Array.from({ length: 300 }, (_, at) => Math.sin(at + 1));
 const TENSOR = { name: 'w', shape: [START.length] };
@@ -64,7 +58,7 @@ export async function runSites(written: object, options: SitesOptions = {}): Pro
   const ages = IDS.map(() => 0);
   const updatedAt: number[] = [];
   const engines = IDS.map((_, site) =>
-    engineOf(model, site, (weights) => {
+    engineOf(model, (weights) => {
       updatedAt.push(clock.now);
       return weights.map((weight, at) => (at % IDS.length === site ? weight + step : weight));
     }),
@@ -87,26 +81,17 @@ export async function runSites(written: object, options: SitesOptions = {}): Pro
       gate: { state: () => (clock.now < pauseAtMs ? 'train' : 'paused'), isDone: () => false },
       ages: () => ages.toSpliced(site, 1),
       reports: () => [],
-      reportOf: (peer) => ({ generation: 1, age: ages[Number(peer)], rounds: ROUNDS }) as ModelReport,
       judged: () => undefined,
-      // Such small frames stay in memory.
-      roundFiles: () => new RoundFiles('', {} as Disk),
-      async send(peer, _model, message, _signal, claimed, round) {
+      async send(peer, _model, message, _signal, claimed) {
         await after(1);
-        loops[Number(peer)]!.receive!(self, message.slice(), claim(claimed), round);
-      },
-      async sendRound(peer, { uid }, { message, rows: claimed }) {
-        await after(1);
-        const part = await readFrame(message.bytes);
-        const head = { model: uid, round: message.age, id: String(message.age), rows: claim(claimed)! };
-        return (await loops[Number(peer)]!.receivePart!(self, { ...head, bytes: part.length, offset: 0, part })).next;
+        loops[Number(peer)]!.receive!(self, message.slice(), claim(claimed));
       },
     };
     const updated = (age: number): void => {
       ages[site] = age;
     };
-    return buildLoop(model, learnerOf(model, engines[site]!, rows[site]!, after), neighbours, {
-      ...{ updated, merged: () => undefined, onSettled: ({ age }) => updated(age), firstAge: () => 0 },
+    return buildLoop(model, learnerOf(engines[site]!, rows[site]!, after), neighbours, {
+      ...{ updated, merged: () => undefined },
       deliveries: { taken: () => undefined, failed: () => undefined },
       log: pino({ enabled: false }),
     });
@@ -116,8 +101,7 @@ export async function runSites(written: object, options: SitesOptions = {}): Pro
     ...loops.map((loop) => after(0).then(() => loop.run(stop.signal))),
     clock.runUntil(stopAtMs + 2000),
   ]);
-  const [first] = engines;
-  const weights = first instanceof Participant ? first.own.flat : first!.snapshot().tensors[0]!.data;
+  const weights = engines[0]!.own.flat;
   const moved = [...START].map((start, at) => (weights[at]! - start) / step);
   return {
     steps: IDS.map((_, site) => mean(moved.filter((_, at) => at % IDS.length === site))),
@@ -126,58 +110,38 @@ export async function runSites(written: object, options: SitesOptions = {}): Pro
   };
 }
 
-type Engine = Participant | ReturnType<typeof createCodeEngine>;
-
 /** What runs in the thread of a learner. Its loss never changes, so nothing is refused. */
-function engineOf(model: TrainingModel, site: number, trained: (weights: Float32Array) => Float32Array): Engine {
-  const { learning, code } = model.spec;
-  if (code === undefined)
-    return new Participant({
-      uid: model.uid,
-      start: START.slice(),
-      strategy: createStrategy(learning, START.length),
-      packing: packingOf(learning.compression),
-      guard: { judge: (_own, _received, _share, _isWhole, trust) => ({ distance: 0, gain: 0, strength: trust }) },
-      isDrifting: () => false,
-      trainee: {
-        ...{ layout: layoutOf([TENSOR]), baselineLoss: 1, referenceLoss: () => 1 },
-        train(weights) {
-          weights.set(trained(weights));
-          return { steps: 1, loss: 1 };
-        },
+function engineOf(model: TrainingModel, trained: (weights: Float32Array) => Float32Array): Participant {
+  const { learning } = model.spec;
+  return new Participant({
+    uid: model.uid,
+    start: START.slice(),
+    strategy: createStrategy(learning, START.length),
+    packing: packingOf(learning.compression),
+    guard: { judge: (_own, _received, _share, _isWhole, trust) => ({ distance: 0, gain: 0, strength: trust }) },
+    isDrifting: () => false,
+    trainee: {
+      ...{ layout: layoutOf([TENSOR]), baselineLoss: 1, referenceLoss: () => 1 },
+      train(weights) {
+        weights.set(trained(weights));
+        return { steps: 1, loss: 1 };
       },
-    });
-  let data: Float32Array = START.slice();
-  const script = {
-    start: () => ({ tensors: [{ ...TENSOR, data }], rounds: ROUNDS }),
-    check: () => undefined,
-    begin([given]: [{ readonly data: Float32Array }]) {
-      data = trained(given.data);
     },
-    trained: () => ({ tensors: [{ ...TENSOR, data }], loss: 1, isFinished: false }),
-    evaluate: () => ({ loss: 1, metrics: {}, otherMetrics: {} }),
-  };
-  const call = (method: keyof typeof script, ...given: unknown[]) => Reflect.apply(script[method], script, given);
-  return createCodeEngine(call as CallCode, { model, partition: { index: site, of: IDS.length } });
+  });
 }
 
 /** Like a thread, it answers one call at a time. */
-function learnerOf(
-  { spec }: TrainingModel,
-  engine: Engine,
-  rows: number,
-  after: (ms: number) => Promise<void>,
-): Learner {
+function learnerOf(engine: Participant, rows: number, after: (ms: number) => Promise<void>): Learner {
   const inTurn = oneAtATime();
-  const calls = ['message', 'merge', 'mergeAgain', 'beginRound'].map((name) => [
+  const calls = ['message', 'merge'].map((name) => [
     name,
     (...given: unknown[]) => inTurn(async () => Reflect.apply(Reflect.get(engine, name), engine, given)),
   ]);
-  const update = (leased?: number) =>
+  const update = () =>
     inTurn(async () => {
-      const result = engine.update(leased);
-      if (leased !== 0) await after(UPDATE_MS);
+      const result = engine.update();
+      await after(UPDATE_MS);
       return { ...result, rows };
     });
-  return { ...Object.fromEntries(calls), update, maxMessageBytes: 10_000, code: spec.code && { rounds: ROUNDS } };
+  return { ...Object.fromEntries(calls), update, maxMessageBytes: 10_000 };
 }

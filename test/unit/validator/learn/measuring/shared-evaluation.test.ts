@@ -203,17 +203,14 @@ describe('the best version', () => {
     expect(fleet.passes.metrics).toHaveLength(1);
   });
 
-  it.each([{ commonRounds: {} }, { inRounds: true }])(
-    'must last for 19 passes to be measured with %j',
-    async (learning) => {
-      const fleet = new Fleet({ spec: { learning } });
-      fleet.best = FIRST;
-      await fleet.run(150);
-      expect(fleet.passes.metrics).toEqual([]);
-      await fleet.run(5);
-      expect(fleet.passes.metrics).toEqual([forFirst[0]]);
-    },
-  );
+  it.each([{ commonRounds: {} }])('must last for 19 passes to be measured with %j', async (learning) => {
+    const fleet = new Fleet({ spec: { learning } });
+    fleet.best = FIRST;
+    await fleet.run(150);
+    expect(fleet.passes.metrics).toEqual([]);
+    await fleet.run(5);
+    expect(fleet.passes.metrics).toEqual([forFirst[0]]);
+  });
 
   it('is measured by the next validator if the first is silent', async () => {
     const fleet = new Fleet();

@@ -10,7 +10,7 @@ import {
   writeSynced,
 } from '../../../../../lib/disk/index.ts';
 import { ROUND_PART_BYTES } from '../../../../member-protocols.ts';
-import { discardFrame, type Frame, openFrame, RoundFiles, readFrame } from '../../round-files.ts';
+import { discardFrame, type Frame, openFrame, RoundFiles, readFrame } from './round-files.ts';
 
 /** Each need only last until the next one is asked for. */
 export type Pieces = Iterable<Uint8Array> | AsyncIterable<Uint8Array>;
@@ -49,7 +49,7 @@ export class WeightStore {
     const disk = this.#disk;
     for (const name of await namesIn(disk, this.#folder)) {
       const file = path.join(this.#folder, name);
-      const stored = { byteLength: this.bytes, file, disk, holders: 1 };
+      const stored = { byteLength: this.bytes, file, disk };
       const fits = digests.length > 0 && (await disk.size(file)) === this.bytes;
       const frame = fits && this.isSmall ? await readFrame(stored) : stored;
       const digest = fits ? await digestOf(piecesOf(frame)) : '';

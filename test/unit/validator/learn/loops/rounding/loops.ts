@@ -6,14 +6,10 @@ import { createStrategy, packingOf } from '../../../../../../src/ml/learning/exc
 import { MeanChange, OuterOptimizer } from '../../../../../../src/ml/learning/rounds/outer-step.ts';
 import { readResult, writeResult } from '../../../../../../src/ml/learning/rounds/task-format.ts';
 import { MAX_USER_PAYLOAD_BYTES } from '../../../../../../src/ml/user-protocol/index.ts';
-import { simulate } from '../../../code/simulated-rounds.ts';
-import { TestFleet, UPDATE_MS } from '../deadline-rounds/fleet.ts';
 import { Bowl, type BowlOptions, SITES } from './bowl.ts';
 
 const UPDATES = 100;
 const LENGTH = 500;
-/** Three tensors of this length are enough for a round of code to be rounded. */
-export const CODE_LENGTH = 5500;
 
 /** @returns the share of the loss that training has removed */
 type Loop = (options: BowlOptions, bits: 8 | 32) => Promise<number>;
@@ -42,26 +38,6 @@ const exchange =
     fleet.stop();
     return bowl.learned(fleet.peers.map(({ participant }) => participant.own.flat));
   };
-
-/** @param slower the factor by which the updates of the first validator take longer */
-const inRounds =
-  (slower: number): Loop =>
-  async (options, bits) => {
-    const bowl = new Bowl(options, LENGTH);
-    const learning = { inRounds: true, merge: 'pooled', compression: { bits } };
-    const fleet = new TestFleet(SITES, [], (site) => optionsOf(bowl, site, learning));
-    fleet.faults.updateMs = (site) => UPDATE_MS * (site === 0 ? slower : 1);
-    await fleet.run(UPDATES * UPDATE_MS);
-    for (const { stop } of fleet.members) stop.abort();
-    return bowl.learned(fleet.members.map(({ participant }) => participant.own.flat));
-  };
-
-const code: Loop = async (options, bits) => {
-  const task = new Bowl(options, CODE_LENGTH);
-  const members = Array.from({ length: SITES }, () => ({ roundMs: () => 100 }));
-  const ended = await simulate({ seed: options.seed, members, rounds: 10, bits, task });
-  return task.learned(ended.map(({ weights }) => weights.get(10)!));
-};
 
 /** Only the users train. @param maxBytes a model that is larger travels with 8 bits */
 const users =
@@ -110,9 +86,6 @@ export const LOOPS: Readonly<Record<string, Loop>> = {
   outer: exchange({ strategy: 'outer' }),
   federated: exchange({ strategy: 'federated' }),
   grouped: exchange({ strategy: 'grouped' }),
-  rounds: inRounds(1),
-  'rounds with a late validator': inRounds(3.3),
-  code,
   users: users(MAX_USER_PAYLOAD_BYTES),
   // Larger outliers need floats, so they get a warning here.
   'users of a large model': (options, bits) => users(0)({ ...options, outlier: Math.min(options.outlier, 10) }, bits),

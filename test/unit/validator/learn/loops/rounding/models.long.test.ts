@@ -35,8 +35,8 @@ it.each(['iid', 'byLabel'] as const)(
   },
 );
 
-it('LoRA in rounds learns at a rate of 0.0002', async () => {
-  const run = RUNS['rounds-4']!;
+it('LoRA learns at a rate of 0.0002', async () => {
+  const run = RUNS['gossip-4']!;
   const task = { claims: { base: modelFolder('llama'), data: await folder() }, adapterOf: () => [] };
   writeFileSync(join(task.claims.data, 'train.jsonl'), jsonLines(TEXTS));
   const { learning, ...others } = fieldsOf(run, {

@@ -1,30 +1,22 @@
 /** The frames of rounds wait on the volume, so that a validator's memory does not grow with its partners. See ADR 103. */
 import { randomBytes } from 'node:crypto';
 import path from 'node:path';
-import { type Disk, type DiskFile, namesIn, openStoredFile, type StoredFile } from '../../../lib/disk/index.ts';
-import { ROUND_PART_BYTES } from '../../member-protocols.ts';
+import { type Disk, type DiskFile, openStoredFile, type StoredFile } from '../../../../../lib/disk/index.ts';
+import { ROUND_PART_BYTES } from '../../../../member-protocols.ts';
 
 /** A message with weights. One that fits into a single part stays in memory. */
 export type Frame = Uint8Array | FrameFile;
 
-/** A frame in a file. Whoever has made it or holds it calls `discardFrame` in the end. */
+/** A frame in a file. Whoever has made it calls `discardFrame` in the end. */
 export interface FrameFile {
   readonly byteLength: number;
   readonly file: string;
   readonly disk: Disk;
-  /** Its maker and the callers of `holdFrame`, unless they have discarded it. */
-  holders: number;
 }
 
-/** For a frame with several holders. Its file stays until each of them has discarded it. */
-export function holdFrame(frame: Frame | undefined): void {
-  if (frame !== undefined && 'file' in frame) frame.holders++;
-}
-
-/** Deletes the file in the background. One that cannot be deleted now is left to {@link RoundFiles.clear}. */
-export function discardFrame(frame: Frame | undefined): void {
-  if (frame !== undefined && 'file' in frame && --frame.holders <= 0)
-    frame.disk.unlink(frame.file).catch(() => undefined);
+/** Deletes the file in the background. One that cannot be deleted now is left to WeightStore.restore. */
+export function discardFrame(frame: Frame): void {
+  if ('file' in frame) frame.disk.unlink(frame.file).catch(() => undefined);
 }
 
 /** Reads a frame into memory of its own, which a learner may take over. @throws the disk's error */
@@ -69,7 +61,7 @@ export class RoundFiles {
   async reserve(byteLength: number): Promise<FrameFile> {
     const disk = this.#disk;
     await disk.mkdir(this.#folder, { recursive: true });
-    return { byteLength, file: path.join(this.#folder, randomBytes(8).toString('hex')), disk, holders: 1 };
+    return { byteLength, file: path.join(this.#folder, randomBytes(8).toString('hex')), disk };
   }
 
   /** @throws the disk's error */
@@ -104,20 +96,5 @@ export class RoundFiles {
       await growing.abandon();
       throw error;
     }
-  }
-
-  /** Moves an own frame to a file. If the disk fails, it stays in memory, since the partners wait for it. */
-  async keep(bytes: Uint8Array, onError: (error: unknown) => void): Promise<Frame> {
-    if (bytes.length <= ROUND_PART_BYTES) return bytes;
-    return this.collect(bytes.length, [bytes]).catch((error: unknown) => {
-      onError(error);
-      return bytes;
-    });
-  }
-
-  /** Deletes all frames, also those that a crash has left. Never rejects: what stays is deleted the next time. */
-  async clear(): Promise<void> {
-    const names = await namesIn(this.#disk, this.#folder).catch(() => []);
-    await Promise.allSettled(names.map((name) => this.#disk.unlink(path.join(this.#folder, name))));
   }
 }
