@@ -217,9 +217,7 @@ class _KerasModel:
         if not model().trainable_weights:
             raise CodeError("The model has no trainable weights. Set trainable on the layers that should learn.")
         # LoRA freezes the kernel of a layer, but not the layer.
-        with_base = [
-            one for one in layers if not one.trainable or getattr(one, "lora_enabled", False)
-        ]
+        with_base = [one for one in layers if not one.trainable or getattr(one, "lora_enabled", False)]
         trainable = {id(weight) for weight in model().trainable_weights}
         frozen = {id(weight) for layer in with_base for weight in layer.weights} - trainable
         staying = {name for name in _names_in("local", local, layers, named) if id(named[name]) not in frozen}

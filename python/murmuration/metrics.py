@@ -40,9 +40,7 @@ def finite_or_none(number: Any) -> float | None:
     return value if math.isfinite(value) else None
 
 
-def evaluation_result(
-    reported: Any, wanted_loss: str | None, ranked: str | None = None
-) -> dict[str, Any]:
+def evaluation_result(reported: Any, wanted_loss: str | None, ranked: str | None = None) -> dict[str, Any]:
     """Makes the result of an `evaluate` task from a mapping of metrics, from a loss alone, or from None.
 
     The metric `ranked`, by which the best version is chosen, keeps its name.

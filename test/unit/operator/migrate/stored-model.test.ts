@@ -2,11 +2,12 @@ import { readFileSync } from 'node:fs';
 import { describe, expect, test } from 'vitest';
 import {
   ANNOTATIONS,
-  API_VERSION, fieldAt, 
+  API_VERSION,
+  fieldAt,
   KINDS,
   ModelSpec,
   settingsOf,
-  WrittenSpec,withValue,
+  WrittenSpec,
   withValue,
 } from '../../../../src/api/index.ts';
 import { defined } from '../../../../src/lib/base/index.ts';
@@ -41,7 +42,12 @@ function written(model: Model): Model {
 /** @param removed the values of the fields that the API server no longer gives out */
 function digestOf(model: Model, removed: object = {}): string {
   const { serving: _, ...spec } = effectiveSpec(model);
-  return sha256OfJson(Object.entries(defined(removed)).reduce<Record<string, unknown>>((all, [path, value]) => withValue(all, path, value), spec));
+  return sha256OfJson(
+    Object.entries(defined(removed)).reduce<Record<string, unknown>>(
+      (all, [path, value]) => withValue(all, path, value),
+      spec,
+    ),
+  );
 }
 
 describe('a Model that 0.6.0 has stored', () => {
