@@ -19,7 +19,6 @@ from .pytorch.optimizers import plain_optimizer, refuse_own_weights
 from .pytorch.optimizing import TorchOptimizing
 from .pytorch.predictor import scoring, serve_if_asked
 from .pytorch.steps import follow_steps
-from .script import settings
 
 
 class _OfTrainer(TorchOptimizing):

@@ -17,7 +17,6 @@ from .pytorch.optimizers import plain_optimizer
 from .pytorch.optimizing import TorchOptimizing
 from .pytorch.predictor import scoring, serve_if_asked
 from .pytorch.steps import follow_steps
-from .script import settings
 
 # The two packages have classes of their own, and each Trainer wants a callback of its package.
 _PACKAGES = [name for name in ("lightning.pytorch", "pytorch_lightning") if name in sys.modules] or [

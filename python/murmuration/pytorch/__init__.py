@@ -7,7 +7,6 @@ from typing import Any
 from ..errors import CodeError
 from ..loop import Loop
 from ..privacy import take_loader
-from ..script import settings
 from ..session import Start
 from .optimizers import check_parameters, is_of_opacus, plain_optimizer
 
