@@ -12,6 +12,7 @@ from .connection import Connection, RefusedError
 from .dependence import Dependence, Result
 from .devices import uses_gpu
 from .errors import CodeError, describe, log, log_error, take_warnings, warn
+from .memory import keep_freed_memory
 from .metrics import evaluation_result, few_of, figure_in, finite_or_none
 from .output_folder import OutputFolder
 from .proof import Printed
@@ -271,6 +272,7 @@ class Session:
             printed = Printed(**fields["printed"]) if "printed" in fields else None
             self.task = Task(do, fields.get("round", 0), decode(answer.body), fields.get("steps"), printed)
             if do == "train":
+                keep_freed_memory(len(answer.body))
                 self.start = replace(self.start, index=fields["index"], of=fields["of"])
                 # Leased steps are spent anyway. And if only some owners sent an earlier result again, the difference
                 # of two sums would be that of the others.

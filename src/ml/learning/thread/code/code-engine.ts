@@ -63,6 +63,7 @@ export function createCodeEngine(
       if (model.isTraining) finishRound();
       model.takeTrained();
       core.load(model.opened(snapshot));
+      model.loaded(snapshot.file === undefined ? undefined : core.participant.average);
     },
     evaluate(snapshot) {
       // This is called regularly, so a pod that has gone is noticed even while nothing is trained.

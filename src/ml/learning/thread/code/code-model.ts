@@ -64,6 +64,8 @@ export class CodeModel implements Trainable {
   /** The round that the code is training. The shared memory belongs to the code meanwhile. */
   #begun: number | undefined;
   #hasTrained = false;
+  /** Other weights of which the shared memory still has a copy. */
+  #copied: Float32Array | undefined;
   /** The result of the last training, until it is taken. It stays in the shared memory until something else needs that. */
   #trained: Float32Array | undefined;
 
@@ -118,7 +120,7 @@ export class CodeModel implements Trainable {
     const round = this.#roundOf(age) + 1;
     const { index, of } = this.#slot;
     this.#call('begin', this.#tensorsOf(weights), round, { index, of });
-    this.#begun = round;
+    [this.#begun, this.#copied] = [round, undefined];
     return round;
   }
 
@@ -137,6 +139,11 @@ export class CodeModel implements Trainable {
     if (snapshot.file === undefined) return snapshot;
     readWeights(snapshot.file, this.#vacated());
     return { age: snapshot.age, tensors: this.#tensorsOf(this.#shared) };
+  }
+
+  /** The core has loaded weights. @param copy its array, if they came from `opened` */
+  loaded(copy: Float32Array | undefined): void {
+    this.#copied = copy;
   }
 
   /** Undefined if nothing was trained since the last call. They last only until the next call of any method. */
@@ -250,13 +257,14 @@ export class CodeModel implements Trainable {
 
   /** Copies weights into the shared memory, unless they are there. */
   #share(weights: Float32Array): Float32Array {
-    if (weights.buffer !== this.#shared.buffer) this.#vacated().set(weights);
+    if (weights.buffer !== this.#shared.buffer && weights !== this.#copied) this.#vacated().set(weights);
     return this.#shared;
   }
 
   /** The shared memory, once it may be overwritten. */
   #vacated(): Float32Array {
     if (this.isTraining) this.#core.finishRound();
+    this.#copied = undefined;
     // Each answer of the main thread has a new object for the same memory, so they cannot be compared.
     if (this.#trained?.buffer instanceof SharedArrayBuffer) this.#trained = this.#trained.slice();
     return this.#shared;

@@ -128,9 +128,9 @@ function overOverlay(
       const inTurn = turns.get(peer) ?? oneAtATime();
       turns.set(peer, inTurn);
       const request = { model: uid, digest, offset };
-      const { part } = await inTurn(() => ask(overlay, peer, ROUND_WEIGHTS_PROTOCOL, request, { signal }));
-      metrics.exchangeBytes.inc({ model: name, direction: 'in' }, part?.length ?? 0);
-      return part;
+      const part = await inTurn(() => ask(overlay, peer, ROUND_WEIGHTS_PROTOCOL, request, { signal }));
+      metrics.exchangeBytes.inc({ model: name, direction: 'in' }, part.length);
+      return part.length === 0 ? undefined : part;
     },
     async askCollector(peer, wanted, signal) {
       const item = await ask(overlay, peer, ROUND_SUMS_PROTOCOL, { ...wanted, model: uid }, { signal });

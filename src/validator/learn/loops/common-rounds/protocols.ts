@@ -1,5 +1,4 @@
 import { z } from 'zod';
-import { bytesUpTo } from '../../../../lib/codec/index.ts';
 import { uidText } from '../../../../network/membership/index.ts';
 import { bytesCodec, cborCodec, declareProtocol, only, versioned } from '../../../../network/protocol/index.ts';
 import { ROUND_PART_BYTES } from '../../../member-protocols.ts';
@@ -38,12 +37,12 @@ export const ROUND_NOTES_PROTOCOL = declareProtocol({
 
 const PART = { what: 'a part of the weights of a round', maxBytes: ROUND_PART_BYTES + 1024 };
 
-/** Asks for a part of the weights that a note names. */
+/** Asks for a part of the weights that a note names. The reply is its bytes, or empty if they are not here. */
 export const ROUND_WEIGHTS_PROTOCOL = declareProtocol({
   id: '/murmuration/round-weights/1.0.0',
   callers,
   request: versioned(cborCodec(z.object({ v, model: uidText, digest, offset: amount }), PART)),
-  reply: versioned(cborCodec(z.object({ v, part: bytesUpTo(ROUND_PART_BYTES).exactOptional() }), PART)),
+  reply: bytesCodec(PART.maxBytes),
   timeoutMs: 30_000,
   maxConcurrentPerPeer: 8,
   isFrequent: true,

@@ -12,7 +12,6 @@
 import { createHash } from 'node:crypto';
 import { setImmediate } from 'node:timers/promises';
 import { z } from 'zod';
-import { free } from '../../../../../lib/base/index.ts';
 import type { StoredFile } from '../../../../../lib/disk/index.ts';
 import { bodyOfSum, isLie, type RoundLie, type SliceSum } from '../../../../../network/membership/index.ts';
 import { ROUND_PART_BYTES } from '../../../../member-protocols.ts';
@@ -24,7 +23,7 @@ import { addInto } from '../weights/arithmetic.ts';
 import { type FewBits, SUM_ROUNDING } from '../weights/few-bits.ts';
 import { type Packing, RUN_BYTES } from '../weights/packing.ts';
 import { openFrame } from '../weights/round-files.ts';
-import { partOf, type WeightStore } from '../weights/store.ts';
+import { partOf, release, type WeightStore } from '../weights/store.ts';
 import { Board } from './board.ts';
 import { decodeSketch, encodeSketch, isSumOf, plus, SKETCH_BYTES, type Sketch, sketchOf } from './sketch.ts';
 
@@ -33,8 +32,6 @@ const STRIPE_BYTES = 2 * ROUND_PART_BYTES;
 const STRIPES_AHEAD = 3;
 const COIN_BYTES = 32;
 const SIGNATURE_BYTES = 64;
-const MIN_FREED_BYTES = 128 * 1024;
-const MAX_HEADER_BYTES = 16;
 
 const itemSchema = z.discriminatedUnion('kind', [
   z.object({ kind: z.literal('slice'), stripe: amount }),
@@ -312,11 +309,6 @@ export class Collection {
   #member(peer: string): Collector | undefined {
     return this.#options.members.find(({ author }) => author === peer);
   }
-}
-
-/** Frees a large reply at once. A small one may share its memory with other messages. */
-export function release(reply: Uint8Array): void {
-  if (reply.length >= MIN_FREED_BYTES && reply.buffer.byteLength - reply.length < MAX_HEADER_BYTES) free(reply);
 }
 
 function sumOf({ base, terms }: Omit<SliceSum, 'result'>, into = new Uint8Array(base.length)): Uint8Array {

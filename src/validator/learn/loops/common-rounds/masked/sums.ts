@@ -12,7 +12,8 @@ import { createHash } from 'node:crypto';
 import { backoffMs, untilAborted } from '../../../../../lib/base/index.ts';
 import { ROUND_PART_BYTES } from '../../../../member-protocols.ts';
 import type { World } from '../../../../world.ts';
-import { type AskCollector, type Item, release, type Wanted } from '../collectors/collection.ts';
+import type { AskCollector, Item, Wanted } from '../collectors/collection.ts';
+import { release } from '../weights/store.ts';
 import { type Mask, type Masks, type Partner, TurnError } from './masks.ts';
 import { bytesOf, type Ring, WIDE_BYTES, wordsOf } from './rings.ts';
 

@@ -1,7 +1,7 @@
 import { backoffMs } from '../../../../../lib/base/index.ts';
 import { ROUND_PART_BYTES } from '../../../../member-protocols.ts';
 import type { World } from '../../../../world.ts';
-import type { WeightStore } from './store.ts';
+import { release, type WeightStore } from './store.ts';
 
 const FIRST_RETRY_MS = 50;
 const MAX_RETRY_MS = 1000;
@@ -13,7 +13,7 @@ export interface DownloadsOptions {
   /** The voters that are connected. */
   readonly peers: () => readonly string[];
   readonly isConnected: (peer: string) => boolean;
-  /** Undefined if the peer does not have these weights. */
+  /** Resolves with bytes that the caller owns, or with undefined if the peer does not have these weights. */
   readonly fetchPart: (
     peer: string,
     digest: string,
@@ -34,8 +34,9 @@ export async function download(
     for (let offset = 0, failures = 0; offset < store.bytes && !signal.aborted && !store.has(digest); ) {
       const part = await fetchPart(peer, digest, offset, signal).catch(() => undefined);
       if (part?.length === Math.min(ROUND_PART_BYTES, store.bytes - offset)) {
-        yield part;
         [offset, failures] = [offset + part.length, 0];
+        yield part;
+        release(part);
       } else if (offset === 0 || ++failures === ATTEMPTS) return;
       else await sleep(backoffMs(failures, FIRST_RETRY_MS, MAX_RETRY_MS), signal);
     }

@@ -1,6 +1,6 @@
 import { createHash } from 'node:crypto';
 import path from 'node:path';
-import { oneAtATime } from '../../../../../lib/base/index.ts';
+import { free, oneAtATime } from '../../../../../lib/base/index.ts';
 import {
   type Disk,
   namesIn,
@@ -11,6 +11,9 @@ import {
 } from '../../../../../lib/disk/index.ts';
 import { ROUND_PART_BYTES } from '../../../../member-protocols.ts';
 import { discardFrame, type Frame, openFrame, RoundFiles, readFrame } from './round-files.ts';
+
+const MIN_FREED_BYTES = 128 * 1024;
+const MAX_HEADER_BYTES = 16;
 
 /** Each need only last until the next one is asked for. */
 export type Pieces = Iterable<Uint8Array> | AsyncIterable<Uint8Array>;
@@ -176,6 +179,11 @@ export function partOf(file: StoredFile, offset: number, maxBytes = ROUND_PART_B
   const part = new Uint8Array(Math.max(0, Math.min(maxBytes, file.bytes - offset)));
   file.read(offset, part);
   return part;
+}
+
+/** Frees a large reply at once. A small one may share its memory with other messages. */
+export function release(reply: Uint8Array): void {
+  if (reply.length >= MIN_FREED_BYTES && reply.buffer.byteLength - reply.length < MAX_HEADER_BYTES) free(reply);
 }
 
 export async function* piecesOf(frame: Frame): AsyncIterable<Uint8Array> {
