@@ -119,7 +119,6 @@ export {
   hasAdaptivePace,
   LEARNING_DEFAULTS,
   type Learning,
-  MAX_FANOUT,
   sparesChecks,
   type Target,
 } from './model/learning.ts';

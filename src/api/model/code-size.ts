@@ -17,6 +17,8 @@ const CHECKPOINTS = 3;
 const FURTHER_VERSIONS = 3;
 /** Common rounds keep so many results, beside the weights of each member. */
 const KEPT_RESULTS = 6;
+/** In asynchronous rounds: both ends of the last own change, and the start of the next. */
+const LATE_COPIES = 3;
 const USUAL_VALIDATORS = 4;
 /** Chunks leave a twentieth of a volume free, and at least this much. */
 const MIN_RESERVE_BYTES = 64 * MIB;
@@ -24,6 +26,7 @@ const MIN_RESERVE_BYTES = 64 * MIB;
 /** The fields of a spec that decide how many copies of the weights are stored. */
 export interface StoringSpec {
   readonly versions: { readonly keep?: number | undefined; readonly history?: number | undefined };
+  readonly learning?: { readonly commonRounds?: { readonly asynchronous?: boolean | undefined } | undefined };
 }
 
 /** Weights are kept with 32 bits each. */
@@ -39,6 +42,7 @@ export const codeMemoryBytes = (weights: number): number => PROCESS_BYTES + COPI
  */
 export function codeVolumeBytes(weights: number, spec?: StoringSpec, validators = USUAL_VALIDATORS): number {
   const { keep = DEFAULT_KEEP, history = DEFAULT_HISTORY } = spec?.versions ?? {};
-  const content = (CHECKPOINTS + keep + FURTHER_VERSIONS + history + validators + KEPT_RESULTS) * bytesOf(weights);
+  const ofRounds = validators + KEPT_RESULTS + (spec?.learning?.commonRounds?.asynchronous ? LATE_COPIES : 0);
+  const content = (CHECKPOINTS + keep + FURTHER_VERSIONS + history + ofRounds) * bytesOf(weights);
   return Math.ceil(content + Math.max(content / 16, Math.min(content, MIN_RESERVE_BYTES)));
 }

@@ -137,8 +137,7 @@ const aggregator = z.object({
   silentSeconds: integer(1, 3600).default(30).describe('Seconds of silence after which an aggregator is replaced.'),
 });
 
-/** The highest fanout that a spec can have. The last round of code goes to this many validators. */
-export const MAX_FANOUT = 16;
+const MAX_FANOUT = 16;
 
 const earlyStopping = z.object({
   patience: integer(1, 1_000_000_000)

@@ -94,13 +94,16 @@ interface Run extends PreparedCode {
   readonly kept: readonly string[];
 }
 
-const storingSpecOf = (earlier: Model | undefined): StoringSpec => earlier?.spec ?? { versions: {} };
+const storingSpecOf = (earlier: Model | undefined, { asynchronous }: CodeFlags): StoringSpec => ({
+  ...(earlier?.spec ?? { versions: {} }),
+  ...(asynchronous && { learning: { commonRounds: { asynchronous } } }),
+});
 
 /** The size of a script's model is not known before it runs. A new fleet is that for a pretrained model, which holds the largest one. */
-const sizesOf = ({ packed, weights, earlier }: Run) => ({
+const sizesOf = ({ packed, weights, earlier, settings }: Run) => ({
   bytes: packed.bytes,
   isPretrained: true,
-  needs: weights === undefined ? undefined : needsOfCode(weights, storingSpecOf(earlier)),
+  needs: weights === undefined ? undefined : needsOfCode(weights, storingSpecOf(earlier, settings)),
   machineBytes: totalmem(),
 });
 
@@ -244,7 +247,7 @@ async function writeModel(connection: Connection, run: Run, io: Io): Promise<Wri
     checkRoom(listed, {
       network,
       weights,
-      needs: needsOfCode(weights, storingSpecOf(earlier), validators),
+      needs: needsOfCode(weights, storingSpecOf(earlier, settings), validators),
       where,
     });
   if (earlier !== undefined) await readyToTrain(connection, earlier, io);

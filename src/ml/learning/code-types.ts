@@ -72,7 +72,4 @@ export interface RunEnd {
 }
 
 /** What is known of the code once it has started. */
-export interface CodeFacts extends Omit<CodeStarted, 'tensors'> {
-  /** The loss of the first weights. */
-  readonly baselineLoss: number;
-}
+export type CodeFacts = Omit<CodeStarted, 'tensors'>;

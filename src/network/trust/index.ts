@@ -33,7 +33,6 @@ export * from './votes/certifier.ts';
 export * from './votes/certifier-options.ts';
 export * from './votes/consent.ts';
 export * from './votes/fault-tolerance.ts';
-export { SPARE_HEIGHTS } from './votes/last-height.ts';
 export * from './votes/majority.ts';
 export * from './votes/messages.ts';
 export * from './votes/proposer-order.ts';

@@ -2,7 +2,7 @@ import type { Learner, Snapshot } from '../../ml/learning/index.ts';
 import { MIN_GAIN } from '../learn/measuring/better-loss.ts';
 
 /** A vote can fail, so the same weights get a second turn. More would keep newer weights from being certified. */
-export const MAX_OFFERS = 2;
+const MAX_OFFERS = 2;
 
 type Proposer = Pick<Learner, 'best' | 'snapshot'>;
 

@@ -44,7 +44,7 @@ export interface VersionMeasurementFacts extends Turn {
   readonly needsOwn: boolean;
   /** Whether the Model has a gate. Each validator then needs a recent score of its own, to compare later runs with. */
   readonly hasGate: boolean;
-  /** Whether the others would wait for the pass, as they do in rounds of either kind. */
+  /** Whether the others would wait for the pass, as they do in common rounds. */
   readonly holdsUpOthers: boolean;
   /** Whether a validator with a lower rank has reported its metrics. */
   readonly isReported: boolean;

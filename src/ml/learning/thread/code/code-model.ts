@@ -95,7 +95,7 @@ export class CodeModel implements Trainable {
     const never = { rows: 0, batchSize: 1, gap: Number.MAX_SAFE_INTEGER };
     this.validation = new BestWeights({ ...never, lossOf: (weights) => this.score(weights).loss });
     this.baseline = this.checked(start, 'the first weights');
-    this.facts = { rounds, frozen, method, ...(hasScores && { hasScores }), baselineLoss: this.baseline.loss };
+    this.facts = { rounds, frozen, method, ...(hasScores && { hasScores }) };
   }
 
   /** The number of rounds of the run, if it is known. */

@@ -6,7 +6,10 @@ import type { Shapes } from './tensors.ts';
 
 /** With fewer, a collector could hide much in what passes as rounding. */
 const SUM_BITS = 8;
-/** The most that rounding a sum changes, as a share of its length: a step for 63 of 64 weights, against 127 steps. */
+/**
+ * The most that rounding a sum changes, as a share of its length. In the worst run of 64 weights, one has 127 steps, and each other one is
+ * off by a step. The error is then √63 / 127 of the run.
+ */
 export const SUM_ROUNDING = 1 / 16;
 
 /** The last own change. All are digests. */
