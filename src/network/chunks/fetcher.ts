@@ -1,5 +1,5 @@
 import type { CID } from 'multiformats/cid';
-import { type Clock, shuffled, systemClock, untilAborted } from '../../lib/base/index.ts';
+import { type Clock, dropOldest, shuffled, systemClock, untilAborted } from '../../lib/base/index.ts';
 import { MalformedError } from '../../lib/codec/index.ts';
 import type { Requester } from '../protocol/index.ts';
 import { BLOCK_PROTOCOL } from './block-protocol.ts';
@@ -54,6 +54,7 @@ export interface FetchResult {
   readonly duplicateBytes: number;
 }
 
+const MAX_DECODED = 64;
 /** Another peer is asked for a manifest when the last one has not answered for half a second. */
 const HEDGE = { afterMs: 500, maxRequests: 3 } as const;
 /** When no peer has the manifest, they are asked again until the fetch has stalled. */
@@ -63,6 +64,8 @@ const RETRY = { rounds: Number.POSITIVE_INFINITY, pauseMs: 250 } as const;
 export class ChunkFetcher {
   readonly #options: Required<ChunkFetcherOptions>;
   readonly #underWay = new Map<string, Promise<unknown>>();
+  /** A manifest is asked for again and again, and checking its CIDs takes long. */
+  readonly #decoded = new Map<string, WeakRef<Manifest>>();
 
   constructor(options: ChunkFetcherOptions) {
     this.#options = {
@@ -133,7 +136,9 @@ export class ChunkFetcher {
     const block = await store.get(cid);
     if (block === undefined)
       throw new MalformedError(`version ${cid.toString()}`, 'its manifest was damaged on disk; fetch it again');
-    return decodeManifest(block);
+    const manifest = this.#decoded.get(cid.toString())?.deref() ?? decodeManifest(block);
+    dropOldest(this.#decoded.set(cid.toString(), new WeakRef(manifest)), MAX_DECODED);
+    return manifest;
   }
 
   /** Allows one fetch of a version at a time. The second finds the chunks that the first has fetched. */

@@ -123,7 +123,7 @@ describe.each([
     await goOn(3);
     await inOpenRound(askOthers);
     const refusal = isMasked ? 'not-allowed' : expect.anything();
-    expect(refusals).toEqual([b, c].map(() => [refusal, refusal, undefined]));
+    expect(refusals).toEqual([b, c].map(() => [refusal, undefined]));
   });
 
   test.runIf(isMasked)('give a nothing but their masked parts in the middle of a sum', () =>
