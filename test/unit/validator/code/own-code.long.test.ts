@@ -47,9 +47,8 @@ test('pods train in step, survive a replacement, and leave a best version that o
 
   const rounds: number[][] = [[], [], []];
   startPod(0, learns(rounds[0]));
-  await eventually('the first round', 30, async () => rounds[0]![0]);
   await sleep(1000);
-  expect(rounds[0], 'the rounds of a pod that is alone').toEqual([1]);
+  expect(rounds[0], 'the rounds of a pod that is alone').toEqual([]);
   startPod(1, learns(rounds[1]));
   const crashing = startPod(2, (task, weights) => {
     if (task.do !== 'train' || task.round !== 3) return learns(rounds[2])(task, weights);

@@ -73,13 +73,8 @@ test('owners with fleets of any size wait for each other, count once, and certif
   );
   const difference = 'tensor "w" is [2] in the code, but [3] in code.tensors';
   await until('the difference', [c], ({ problem }) => problem?.message.includes(difference));
-  await eventually(
-    'the first round',
-    30,
-    async () => rounds.slice(0, 4).every(({ length }) => length > 0) || undefined,
-  );
   await sleep(1000);
-  expect(rounds, 'without c').toEqual([[1], [1], [1], [1], []]);
+  expect(rounds, 'without c').toEqual([[], [], [], [], []]);
 
   await expect
     .poll(() => b.operator.reports.get('flock-b0')?.models[0]?.awaitedOwners, { timeout: 30_000 })
@@ -115,7 +110,8 @@ test('three of four owners go on without the fourth, also if the code of one fin
   });
   for (const state of await until('the end', [a, b, c], ({ hasEnded }) => hasEnded === true)) {
     expect(state).toMatchObject({ age: 6, certified: { age: 10 } });
-    expect(state.best.metrics.loss).toBeCloseTo(2 * (2 / 3) ** 12 + (2 / 3) ** 8, 4);
+    // The last two rounds average only a and b.
+    expect(state.best.metrics.loss).toBeCloseTo(2 * ((2 / 3) ** 4 / 4) ** 2 + (2 / 3) ** 8, 4);
   }
 });
 
