@@ -2219,7 +2219,7 @@ spec:
                       description: "true: with secureSum and privacy, more than two thirds of the owners go on without those that are away. Sums with and without an owner show its change, which then only its noise protects. It needs four owners or more. Default: false."
                       type: boolean
                     localSteps:
-                      description: "Training steps between two exchanges. Default: 10; 2 with LoRA; 50 with code, where they are the optimizer steps in a round of a training loop."
+                      description: "Training steps between two exchanges. Default: 10; 2 with LoRA, or 1 for generation by plain gossip; 50 with code, where they are the optimizer steps in a round of a training loop."
                       type: integer
                       minimum: 1
                       maximum: 10000

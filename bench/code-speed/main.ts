@@ -102,7 +102,7 @@ const HEADS = {
   ],
   scaling: ['validators', 'seed', 'time', 'rounds', 'speedup', 'goal'],
   times: [
-    ...['run', 'seed', 'version', 'training', 'evaluations', 'further ones', 'partners', 'exchange', 'of it merging'],
+    ...['run', 'seed', 'version', 'training', 'evaluations', 'further ones', 'partners', 'exchange'],
     ...['between rounds', 'votes', 'sent in a round'],
   ],
 };
@@ -163,15 +163,14 @@ async function reach(name: string, setting: Setting, targets: readonly number[])
   return { seconds: column('seconds'), ages: column('age'), result };
 }
 
-function cellsOf({ spans, mergeSeconds, sentBytes }: FleetResult, { age, seconds } = { age: 0, seconds: 0 }): string[] {
+function cellsOf({ spans, sentBytes }: FleetResult, { age, seconds } = { age: 0, seconds: 0 }): string[] {
   const { training, evaluations, furtherEvaluations, partners, exchange, between, votes } = timesOf(
     spans,
     age,
     seconds,
   );
   const trained = spans[0]?.filter(({ work }) => work === 'train').length ?? 1;
-  const merging = (mergeSeconds * age) / trained;
-  const times = [training, evaluations, furtherEvaluations, partners, exchange, merging, between, votes];
+  const times = [training, evaluations, furtherEvaluations, partners, exchange, between, votes];
   return [String(age), ...times.map(shown), `${(sentBytes / trained / 1e6).toFixed(2)} MB`];
 }
 

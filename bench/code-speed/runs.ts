@@ -40,8 +40,7 @@ export interface FleetResult {
   readonly versions: readonly Version[];
   /** What the code of each member has done, on the clock of the versions. */
   readonly spans: readonly (readonly Span[])[];
-  /** Of the first validator: the CPU time of judging and merging, and the bytes of weights that it has sent in rounds. */
-  readonly mergeSeconds: number;
+  /** Of the first validator: the bytes of weights that it has sent in rounds. */
   readonly sentBytes: number;
 }
 
@@ -96,12 +95,10 @@ async function resultOf(fleet: Fleet, folder: string, certified: readonly Certif
   const metrics = await (await fetch(`${fleet.validators[0]?.url}/metrics`)).text();
   const spans = await Promise.all(fleet.validators.map((_, at) => linesOf<Span>(join(folder, `node-${at}.jsonl`))));
   const start = Math.min(...spans.flat().flatMap(({ work, began }) => (work === 'train' ? began : [])));
-  const operations = samplesOf(metrics, 'murmuration_learner_cpu_seconds_total');
   const exchanged = samplesOf(metrics, 'murmuration_exchange_bytes_total');
   return {
     versions: certified.map(({ age, loss, time }) => ({ age, loss, seconds: time - start })),
     spans: spans.map((own) => own.map((span) => ({ ...span, began: span.began - start, ended: span.ended - start }))),
-    mergeSeconds: sum(operations.filter(({ labels }) => labels.operation?.startsWith('merge'))),
     sentBytes: sum(exchanged.filter(({ labels }) => labels.direction === 'out')),
   };
 }

@@ -16,7 +16,7 @@ const HELP = `Usage: npm run bench -- scaling [flags]
 Measures how much sooner a fleet certifies an adapter than one validator, on a virtual clock. See docs/benchmarks/scaling.md.
 
   --task NAME      code, with a small base, or code-gpt2, with distilgpt2 (default code)
-  --runs RUNS      comma-separated: alone, and common-N, rounds-N or gossip-N for N of 2, 4 or 8, also with -straggler or -far;
+  --runs RUNS      comma-separated: alone, and common-N or gossip-N for N of 2, 4 or 8, also with -straggler or -far;
                    none prints the table (default gossip-4,gossip-8,common-4,common-8)
   --seeds SEEDS    comma-separated (default 2,3,4,5,6)
   --only PART      prices: measures the CPU times for bench/scaling/prices.ts instead;

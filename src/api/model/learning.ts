@@ -197,7 +197,7 @@ const fields = z.object({
   localSteps: integer(1, 10_000)
     .optional()
     .describe(
-      'Training steps between two exchanges. Default: 10; 2 with LoRA; 50 with code, where they are the optimizer steps in a round of a training loop.',
+      'Training steps between two exchanges. Default: 10; 2 with LoRA, or 1 for generation by plain gossip; 50 with code, where they are the optimizer steps in a round of a training loop.',
     ),
   batchSize: integer(1, 65_536)
     .optional()

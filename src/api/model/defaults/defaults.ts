@@ -92,10 +92,18 @@ const split: Step = (spec) => {
 const commonRounds: Step = (spec, place) =>
   getsCommonRounds(spec) && allows('commonRounds', spec, place) ? { 'learning.commonRounds': {} } : {};
 
-const exchange: Step = ({ task, learning: { strategy = 'gossip', commonRounds } }) =>
-  task === 'generation' && commonRounds === undefined && strategy === 'gossip'
-    ? { 'learning.fanout': GENERATION.fanout, 'learning.merge': GENERATION.merge }
-    : {};
+const exchange: Step = (spec, place) => {
+  const { strategy = 'gossip', commonRounds, tokens, compression, workers, audit, privacy } = spec.learning;
+  if (spec.task !== 'generation' || commonRounds !== undefined || strategy !== 'gossip') return {};
+  // An exchange after each step needs the fewest rows, but costs too much with these.
+  const isCostly =
+    (tokens ?? compression?.partitions ?? workers ?? audit ?? privacy ?? spec.pipeline ?? place) !== undefined;
+  return {
+    'learning.fanout': GENERATION.fanout,
+    'learning.merge': GENERATION.merge,
+    'learning.localSteps': isCostly ? undefined : 1,
+  };
+};
 
 /** Whoever sets the time between two exchanges wants it kept. Code and audits have a pace of their own. */
 const pace: Step = (spec, place) =>

@@ -27,7 +27,7 @@ it('sets the fields with the command of the guide', async () => {
   expect(architecture.pretrained?.lora).toEqual({ rank: 16, targetModules: ['all-linear'], maxLength: 2048 });
   expect(learning).toEqual({
     ...{ ...LEARNING_DEFAULTS, batchSize: 32 },
-    ...{ pace: 'adaptive', fanout: 3, merge: 'pooled', epochs: 3, gradientAccumulationSteps: 4 },
+    ...{ pace: 'adaptive', fanout: 3, merge: 'pooled', epochs: 3, gradientAccumulationSteps: 4, localSteps: 1 },
     optimizer: {
       name: 'sgd',
       momentum: '0.85',
