@@ -10,7 +10,7 @@ _MOST_KEPT_BYTES = 2**30
 
 
 def keep_freed_memory(weights_bytes: int) -> None:
-    """A round makes and frees several copies of the weights. Getting their pages anew takes longer than filling them."""
+    """A round makes and frees several copies of the weights, and page faults would take longer than the copying."""
     if weights_bytes <= _SMALL_BYTES:
         return
     # Only glibc has the function.

@@ -39,7 +39,8 @@ def test_fit_is_divided_into_rounds_and_its_weights_load(validator: ScriptedVali
     validator.run("train.py")
     first = validator.start()
     assert len(first.fields["frozen"]) == 64
-    assert set(first.weights) == {"2.gamma", "3.beta", "4.moving_mean", "5.moving_variance", "6.kernel", "7.bias"}
+    names = {"2.gamma", "3.beta", "4.moving_mean", "5.moving_variance", "6.kernel", "7.bias"}
+    assert set(first.weights) == {*names, "murmuration.marks"}
     far = {**first.weights, "6.kernel": np.zeros((4, 1)), "7.bias": np.array([100.0])}
     # Each step takes a fifth off the error of the bias, and a round has two steps.
     assert validator.train(far).weights["7.bias"].item() == pytest.approx(64, abs=1)
