@@ -17,6 +17,7 @@ from pathlib import Path
 from typing import Any
 
 from murmuration import flower
+from murmuration.session import Session
 
 _forks: list[int] = []
 
@@ -70,6 +71,8 @@ def serve(app: Path, *functions: Callable[..., Any]) -> None:
     def run_pod(url: str, token_file: str) -> None:
         os.environ.update(MURMURATION_URL=url, MURMURATION_TOKEN_FILE=token_file)
         flower.run(app)
+        if (session := Session.current()).task.do == "finish":
+            session.answer_finish()
 
     def start_pods(urls: list[str], token_file: str) -> None:
         for url in urls:
