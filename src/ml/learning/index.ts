@@ -15,7 +15,6 @@ export {
   LearnerStoppedError,
   TrainingDivergedError,
 } from './errors.ts';
-export { believableAge, mayLie } from './exchange/believable-age.ts';
 export { MAX_LEARN_BYTES } from './exchange/frame.ts';
 export { OwnerTurns, type SeatView } from './exchange/owner-turns.ts';
 export type { Routing, View } from './exchange/routing.ts';

@@ -14,7 +14,7 @@ export function believableAge(own: number, others: readonly number[]): number {
 }
 
 /** How many of these members may lie: less than a third. */
-export const mayLie = (members: number): number => Math.floor((members - 1) / 3);
+const mayLie = (members: number): number => Math.floor((members - 1) / 3);
 
 /** A model with fewer updates is nearly untrained. */
 const TRAINED_AGE = 100;
