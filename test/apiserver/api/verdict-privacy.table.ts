@@ -41,10 +41,7 @@ export const PRIVACY_CASES: readonly Case[] = [
   beside({ learning: { baseline: true } }, 'learning.baseline cannot be used with learning.privacy'),
   beside({ code: CODE, data: { partition: 'own' }, learning: { commonRounds: {} } }),
   beside({ code: CODE, data: { partition: 'own' } }),
-  beside(
-    { code: CODE, data: { partition: 'own' }, learning: { merge: 'pooled' } },
-    'learning.privacy needs learning.commonRounds with code',
-  ),
+  beside({ code: CODE, data: { partition: 'own' }, learning: { merge: 'pooled' } }),
   beside(
     { code: CODE, data: { partition: 'own' }, learning: { commonRounds: {}, weighByRows: true } },
     'learning.weighByRows cannot be used with learning.privacy',
