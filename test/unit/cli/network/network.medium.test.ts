@@ -61,10 +61,15 @@ describe('founding a network', () => {
   });
 
   it('does not sign an agreement whose owners cannot reach each other', async () => {
-    const owners = ownersOf([a, b, c]).map((one, at) => ({ ...one, seats: one.seats.slice(at === 0 ? 0 : 1) }));
+    const owners = ownersOf([a, b, c]).map((one) => ({ ...one, seats: one.seats.slice(1) }));
+    await using dialling = await OwnerCluster.start(
+      { ...b, card: { ...b.card, seats: b.card.seats.slice(1) } },
+      folder,
+    );
+    await succeeds(dialling, 'init ward --owner b');
     await offer({ owners, models: [{ ...MODEL, spec: AGREED }] });
-    expect((await ours.murmur('sign ward.json --yes')).err).toContain('b, c only dial out');
-    expect(ours.network?.spec.approved).toBeUndefined();
+    expect((await dialling.murmur('sign ward.json --yes')).err).toContain('No owner of this agreement has an address');
+    expect(dialling.network?.spec.approved).toBeUndefined();
   });
 
   it('signs nothing without a yes', async () => {
