@@ -1,6 +1,7 @@
 /** The real settings of a complete spec, in place of its placeholders. Stored Models depend on these values, so they never change. Pure. */
 import { deepEqual } from '../../../lib/base/index.ts';
 import { type Architecture, isTabular } from '../architecture.ts';
+import { hasCommonRounds } from '../common-rounds.ts';
 import { hasOwnProbe, type ModelData } from '../data.ts';
 import type { Learning } from '../learning.ts';
 import type { TaskName } from '../metrics.ts';
@@ -79,11 +80,9 @@ export function settingsOf(spec: SettingsSpec): Settings {
 export const everyAgeOf = (spec: SettingsSpec): number =>
   chosen(spec.versions, 'everyAge') ?? kindDefaultsOf(spec).everyAge;
 
-function bitsOf({ code, learning }: SettingsSpec): Settings['bits'] {
-  if (learning.secureSum === true) return 32;
-  return (
-    chosen(learning.compression, 'bits') ?? ((code ?? learning.commonRounds) === undefined ? PLACEHOLDERS.bits : 32)
-  );
+function bitsOf(spec: SettingsSpec): Settings['bits'] {
+  if (spec.learning.secureSum === true) return 32;
+  return chosen(spec.learning.compression, 'bits') ?? (hasCommonRounds(spec) ? 32 : PLACEHOLDERS.bits);
 }
 
 function optimizerOf(spec: SettingsSpec, { weightDecay }: KindDefaults): Learning['optimizer'] {
