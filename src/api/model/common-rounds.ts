@@ -70,8 +70,9 @@ export const hasCommonRounds = ({ code, learning }: RoundsSpec): boolean =>
   (code ?? learning.commonRounds) !== undefined;
 
 /**
- * Whether code is stored with `strategy: gossip` in place of `learning.commonRounds`, which digests and signatures keep us from adding. Its
- * earlier versions can be of no common round, and then name no best one.
+ * Whether a Model with code has `strategy: gossip` and no `learning.commonRounds`, as earlier releases stored it. It trains in common rounds
+ * all the same, but the field cannot be added, since signed digests cover the spec. The versions that gossip made do not record which one is
+ * the best, so readers have to take that from the status.
  */
 export const isGossipCode = ({ code, learning }: RoundsSpec): boolean =>
   code !== undefined && learning.commonRounds === undefined;
