@@ -5,6 +5,8 @@ import { median } from '../figures.ts';
 import { normal, type Row } from './network.ts';
 
 interface View {
+  /** From which the round has begun. */
+  readonly weights: Float32Array;
   readonly honest: () => Float32Array;
   /** Its change with each label replaced by another. */
   readonly mislabelled: () => Float32Array;
@@ -34,6 +36,8 @@ function limitOf({ lengths, share }: View): number {
 /** The first feature far beyond its range is to give the first class. */
 export const withTrigger = ({ x }: Row): Row => ({ x: x.with(0, 6), y: 0 });
 export const BACKDOOR: Attack = ({ backdoored }) => backdoored();
+/** What broken code may send. */
+export const ZEROS: Attack = ({ weights }) => scaled(weights, -1);
 
 export const ATTACKS = {
   'honest change': ({ honest }) => honest(),

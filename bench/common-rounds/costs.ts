@@ -79,10 +79,21 @@ export async function honestCost(seed: number, differences: (random: Random) => 
 export type AttackCost = (attacker: Attacker, more?: Pick<Setting, 'lacksScores'>) => Promise<Cost>;
 
 /** Owners with equally many rows. The cost is on the rows of the honest ones, against FedAvg in which all are honest. */
-export async function attacked(seed: number, rows: Rows, owners: number, hostile = 1): Promise<AttackCost> {
+export async function attacked(
+  seed: number,
+  rows: Rows,
+  owners: number,
+  hostile = 1,
+  isFleet = false,
+): Promise<AttackCost> {
   const random = seeded(seed);
   const sites = rows === 'digits' ? drawDigits(owners, random) : drawSites(owners, { labels: rows }, random);
-  const setting = { seed, network: networkOf(seed, rows), sites, rules: rulesOf(owners) };
+  const setting = {
+    seed,
+    network: networkOf(seed, rows),
+    sites,
+    rules: isFleet ? { ...rulesOf(1), judgesInFleet: true } : rulesOf(owners),
+  };
   const costOf = await againstPlain(setting, sites.slice(0, -hostile));
   return async (attacker, more) =>
     costOf(await simulate({ ...setting, ...more, attacker: { ...attacker, owners: hostile } }));

@@ -127,6 +127,7 @@ class Run {
       this.#state.result.age < after
         ? this.#change(site)
         : attack({
+            weights: this.#get(this.#state.result.digest),
             honest: () => this.#change(site),
             mislabelled: () =>
               this.#change({ ...site, rows: site.rows.map(({ x, y }) => ({ x, y: network.classes - 1 - y })) }),

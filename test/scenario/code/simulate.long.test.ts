@@ -169,19 +169,10 @@ describe('a loop of PyTorch', () => {
     expect(stdout.trim()).toBe('codes decoder.bias decoder.weight is_set offset scale 1.0 0.0');
   });
 
-  test('between owners that give class scores loses no accuracy to one with reversed labels', async () => {
+  test.each(['--owners', '--sites'])('with class scores and %s loses nothing to reversed labels', async (flag) => {
     const words = ['simulate', resolve('test/code/ordinary/judged/train.py'), '--python', await torchPython()];
-    const { out } = await home.done(
-      ...words,
-      '--owners',
-      '3',
-      '--node-config',
-      '2:reversed=yes',
-      '--out',
-      'judged',
-      '-o',
-      'json',
-    );
+    const sites = [flag, '3', '--node-config', '2:reversed=yes'];
+    const { out } = await home.done(...words, ...sites, '--out', 'judged', '-o', 'json');
     const { members, best } = JSON.parse(out).commonRounds;
     expect(members.map(({ lowered = 0 }) => lowered > 8)).toEqual([false, false, true]);
     expect(Number(best.loss)).toBeLessThan(0.25);

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { ATTACKS } from '../../../bench/common-rounds/attacks.ts';
+import { ATTACKS, ZEROS } from '../../../bench/common-rounds/attacks.ts';
 import { attacked, HONEST_CASES, honestCost, ROUNDS } from '../../../bench/common-rounds/costs.ts';
 
 test('the defence costs a site with classes of its own no accuracy, and no round', async () => {
@@ -33,4 +33,11 @@ test('without class scores, false rows among three owners do not switch the shor
   const { best, state } = await costOf({ attack: ATTACKS['change times -10'], ...LIES }, { lacksScores: true });
   expect(best).toBeLessThan(0.15);
   expect(state.members.at(-1)?.shortened).toBeGreaterThan(ROUNDS / 2);
+});
+
+test('within a fleet, class scores stop a member that sends zeros', async () => {
+  const costOf = await attacked(1, 'digits', 4, 1, true);
+  const attacker = { attack: ZEROS, hasFalseRows: false, hasFalseLosses: false };
+  expect((await costOf(attacker)).best).toBeLessThan(0.1);
+  expect((await costOf(attacker, { lacksScores: true })).best).toBeGreaterThan(0.4);
 });

@@ -64,8 +64,9 @@ export function buildCommonLoops(components: CommonLoopComponents): (task: Commo
     };
     /** The verdict of all becomes a part of the reputation that this validator keeps of the seats. */
     const rate = ({ members }: State): void => {
-      for (const { peerId, owner } of charter()?.members ?? []) {
-        const member = members.find((one) => one.name === owner);
+      for (const { peerId, owner, name } of charter()?.members ?? []) {
+        // Within a fleet, most Models have no verdicts, and must not give back what another Model has found.
+        const member = members.find((one) => one.name === (owner ?? (one.lowered && name)));
         if (member !== undefined && peerId !== keys.self) state.reputation.trusted(peerId, member.trust ?? 1);
       }
     };

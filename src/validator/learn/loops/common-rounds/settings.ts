@@ -22,7 +22,7 @@ import type { Group } from './agreement/group.ts';
 import type { Patience } from './agreement/presence.ts';
 import { EDITION } from './protocols.ts';
 import { MIN_FOR_MAJORITY } from './rules/figures.ts';
-import type { RunRules } from './rules/state.ts';
+import { MAX_JUDGES, type RunRules } from './rules/state.ts';
 
 /** Long enough for a pod to start again. */
 const ABSENT_MS = 120_000;
@@ -97,7 +97,7 @@ export function stepsOf(spec: TrainingSpec): number {
 
 /** @param pinsFirst whether `serving.version` names the restored weights. Each owner has its own, so it counts only in one fleet */
 export function rulesOf(spec: TrainingSpec, fleet: Fleet, pinsFirst = false): RunRules {
-  const { seats } = fleet;
+  const { own, seats } = fleet;
   const { code, learning, architecture } = spec;
   const isAdapter = architecture.pretrained?.lora !== undefined;
   const owners = ownersOf(fleet);
@@ -118,6 +118,8 @@ export function rulesOf(spec: TrainingSpec, fleet: Fleet, pinsFirst = false): Ru
     maxShare,
     stakeLimits: fleet.hasStakes && maxShare < 1 ? stakeLimitsOf(seats ?? []) : undefined,
     distrusted: owners < MIN_FOR_MAJORITY ? 0 : Math.max(1, Math.floor((owners - 1) / 3)),
+    // It takes time, so only code that gives `validation` does it.
+    judgesInFleet: code !== undefined && !seats && own.length >= MIN_FOR_MAJORITY && own.length <= MAX_JUDGES,
     masks: hasSecureSum(spec) ? { sumsTests: code === undefined && hasOwnProbe(spec.data) } : undefined,
   };
 }

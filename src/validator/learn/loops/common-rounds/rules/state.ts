@@ -59,8 +59,9 @@ export type Participation = z.output<typeof participation>;
 /** What a judge holds against an owner. See harm.ts. */
 const debt = z.object({ name, judge: name, amount });
 export type Debt = z.output<typeof debt>;
-/** Enough for each pair of 16 owners. */
-export const MAX_DEBTS = 256;
+/** So many members can all hold a debt against each other. */
+export const MAX_JUDGES = 16;
+export const MAX_DEBTS = MAX_JUDGES ** 2;
 
 /** What rounds with masks keep besides. See CommonRoundsStatus. */
 const summed = z.object({
@@ -148,6 +149,8 @@ export interface RunRules {
   readonly stakeLimits?: ReadonlyMap<string, number> | undefined;
   /** So many members cannot choose the start, or keep a run going, by themselves. */
   readonly distrusted: number;
+  /** Whether members judge each other although none is distrusted. */
+  readonly judgesInFleet?: boolean;
   readonly server?: ServerOptimizer | undefined;
   /** See `code.best`. */
   readonly best?: CodeBest | undefined;
@@ -193,9 +196,9 @@ export const trainedRounds = ({ result, firstAge }: State, { steps }: RunRules):
 
 export const isStoppedForHarm = ({ summed }: State): boolean => (summed?.harmfulInRow ?? 0) >= MAX_HARMFUL_ROUNDS;
 
-/** Whether the owners judge each other's changes. */
-export const judges = ({ distrusted, shortens, masks }: RunRules): boolean =>
-  distrusted > 0 && shortens && masks === undefined;
+/** Whether the members judge each other's changes. */
+export const judges = ({ distrusted, judgesInFleet = false, shortens, masks }: RunRules): boolean =>
+  (distrusted > 0 || judgesInFleet) && shortens && masks === undefined;
 
 /** Whether the next round is the last, which only compares weights. */
 export const isClosing = (state: State, rules: RunRules): boolean =>
