@@ -52,10 +52,19 @@ export const memberRows = ({ round, members, summed }: ShownRounds) =>
     remarks: memberRemarks(one).join(', '),
   }));
 
-/** Names the members whose rows have not gone into the best weights in their last round. */
-export function bestRoundLines({ best }: Pick<ShownRounds, 'best'>): readonly string[] {
+/** Names the members whose changes the last round of the best weights lacks. The status has causes only for the run as a whole. */
+export function bestRoundLines({
+  best,
+  members = [],
+}: Partial<Pick<ShownRounds, 'best' | 'members'>>): readonly string[] {
   if (best === undefined || best.round === 0 || best.without.length === 0) return [];
-  return [`The best weights are those of round ${best.round}, in which ${best.without.join(' and ')} did not count.`];
+  const lacks = `The best weights are those of round ${best.round}, which added no change of ${best.without.join(' or ')}.`;
+  const causes = members.flatMap(({ name, lowered }) =>
+    lowered && best.without.includes(name)
+      ? `The share of ${name} was lowered for harm in ${roundsText(lowered)}, and at the share 0 a change is left out.`
+      : [],
+  );
+  return [[lacks, ...causes].join(' ')];
 }
 
 /** Such as `12 rounds, final`. */

@@ -83,7 +83,7 @@ export function commonRoundsWarnings(model: Model, owners: Owners | undefined): 
     ...members.flatMap((one) =>
       memberWarnings(one === own ? { ...one, name: `${one.name} (you)` } : one, rounds.round),
     ),
-    ...bestRoundLines({ best: rounds.best && { ...rounds.best, without: lacking } }),
+    ...bestRoundLines({ members, best: rounds.best && { ...rounds.best, without: lacking } }),
     ...(own !== undefined && own.lowered === undefined && hasMissedMost(own, rounds.round)
       ? [`More rounds are needed for your rows to count. ${moreRoundsAdvice(model)}`]
       : []),

@@ -55,7 +55,7 @@ it('does not say that weights in training answer for a Model that cannot answer'
 it('names the members that are missing from the best round, on the page too', () => {
   const commonRounds = { round: 9, members: [], best: { round: 4, without: ['south'] } };
   const listed = { ...well, models: [model({ ...converged.status, commonRounds })] };
-  const line = 'The best weights are those of round 4, in which south did not count.';
+  const line = 'The best weights are those of round 4, which added no change of south.';
   expect(fleetText(fleetState(listed, now), 200).join('\n')).toContain(line);
   expect(viewOf(listed, [], now).networks[0]?.models[0]?.warnings).toEqual([line]);
 });

@@ -97,8 +97,15 @@ describe('the end of common rounds', () => {
     const model = modelWith({ best: { round: 3, loss: '0.25', without: ['north'] } });
     expect(commonResultLines(model)[1]).toMatch(/round 3, whose loss is 0.25 in the mean/);
     expect(commonRoundsWarnings(model, undefined)).toEqual([
-      expect.stringContaining('round 3, in which north did not count'),
+      expect.stringContaining('round 3, which added no change of north.'),
     ]);
+  });
+
+  it('says that a member which the best round lacked has lost its share for harm', () => {
+    const model = modelWith({ members: [{ ...north, lowered: 2 }], best: { round: 3, without: ['north'] } });
+    expect(commonRoundsWarnings(model, undefined)).toContain(
+      'The best weights are those of round 3, which added no change of north. The share of north was lowered for harm in 2 rounds, and at the share 0 a change is left out.',
+    );
   });
 
   it('lists a version with its common loss, and with the round of its weights', () => {
