@@ -2,7 +2,7 @@
 import { elementsOf } from '../../../../../lib/codec/index.ts';
 import { offsetsOf, partBytesAt, type WeightStore } from '../weights/store.ts';
 import type { Shapes } from '../weights/tensors.ts';
-import { type Dither, type Grid, NOTHING_SURVEYED, type Survey, surveyed } from './dither.ts';
+import { type Dither, NO_GRID, NOTHING_SURVEYED, type Survey, surveyed } from './dither.ts';
 import { TurnError } from './masks.ts';
 import { bytesOf, FRACTION_BITS, powerOfTwo, wordsOf } from './rings.ts';
 
@@ -113,8 +113,6 @@ export class Change {
   }
 }
 
-const NO_GRID: Grid = { share: 0, least: 0 };
-
 function largestOf(base: Float32Array, other: Float32Array, steps: number, { share, least } = NO_GRID): number {
   let [largest, zero] = [0, 0];
   for (let at = 0; at < base.length; at++) {
@@ -132,13 +130,16 @@ function round(
   base: Float32Array,
   other: Float32Array,
   factor: number,
-  { share, least } = NO_GRID,
+  { share, least, scale = 1 } = NO_GRID,
 ): void {
   const [{ length }, words] = [into, wordsOf(bytesOf(other))];
+  const [inverse, stepOfOne] = [1 / scale, share * scale];
   for (let at = 0; at < length; at++) {
     const change = (other[at] as number) - (base[at] as number);
+    other[at] = (other[at] as number) * inverse;
     words[at] = (words[at] as number) & EXPONENT;
-    const noise = change === 0 ? 0 : Math.max(least, share * (other[at] as number)) * (into[at] as number) * 2 ** -32;
+    const noise =
+      change === 0 ? 0 : Math.max(least, stepOfOne * (other[at] as number)) * (into[at] as number) * 2 ** -32;
     into[at] = Math.floor((change + noise) * factor + 0.5);
   }
 }

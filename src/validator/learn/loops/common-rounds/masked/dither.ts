@@ -5,13 +5,8 @@
  */
 import { createCipheriv, createHmac } from 'node:crypto';
 import { sum } from '../rules/shares.ts';
+import { eightBitGridOf, type Grid, withValues } from './eight-bits.ts';
 import { bytesOf, wordsOf } from './rings.ts';
-
-/** The numbers of a type. A step is `share` times the power of two below a number, and at least `least`. */
-export interface Grid {
-  readonly share: number;
-  readonly least: number;
-}
 
 /** What the numbers of one tensor have in common. */
 export interface Survey {
@@ -20,8 +15,11 @@ export interface Survey {
   /** For each narrow type and each exponent, how many have the last bit of that type. */
   readonly users: readonly (readonly number[])[];
   readonly areQuarters: boolean;
+  /** See withValues. */
+  readonly values: ReadonlySet<number> | undefined;
 }
 
+export const NO_GRID: Grid = { share: 0, least: 0 };
 const FLOAT32: Grid = { share: 2 ** -23, least: 0 };
 /** The last bit of a float32 that bfloat16 and float16 use. */
 const [BFLOAT16_BIT, FLOAT16_BIT] = [16, 13];
@@ -35,9 +33,9 @@ const MIN_ROUNDED = 16;
 const FINEST_EXACT_STEP = 2 ** -10;
 const [EXPONENTS, EXPONENT_OF_ONE] = [256, 127];
 
-export const NOTHING_SURVEYED: Survey = { bits: 0, users: [], areQuarters: true };
+export const NOTHING_SURVEYED: Survey = { bits: 0, users: [], areQuarters: true, values: new Set() };
 
-export function surveyed({ bits: before, users, areQuarters }: Survey, numbers: Float32Array): Survey {
+export function surveyed({ bits: before, users, areQuarters, values }: Survey, numbers: Float32Array): Survey {
   const words = wordsOf(bytesOf(numbers));
   const countsOf = (type: number): number[] => users[type]?.slice() ?? new Array<number>(EXPONENTS).fill(0);
   const [ofBfloat16, ofFloat16] = [countsOf(0), countsOf(1)];
@@ -51,7 +49,12 @@ export function surveyed({ bits: before, users, areQuarters }: Survey, numbers: 
     ofFloat16[exponent] = (ofFloat16[exponent] as number) + ((word >> FLOAT16_BIT) & 1);
   }
   const isQuarter = (number: number): boolean => Number.isInteger(4 * number);
-  return { bits, users: [ofBfloat16, ofFloat16], areQuarters: areQuarters && numbers.every(isQuarter) };
+  return {
+    bits,
+    users: [ofBfloat16, ofFloat16],
+    areQuarters: areQuarters && numbers.every(isQuarter),
+    values: withValues(values, numbers),
+  };
 }
 
 const endsAt = (bits: number, last: number): boolean => (bits & ((1 << last) - 1)) === 0;
@@ -65,14 +68,20 @@ function roundedIn(users: readonly number[] = [], share: number): number {
 /**
  * The bits must tell the type, since much code widens its tensors to float32 itself. Figures that fit a narrow type without having been
  * rounded to it, such as counts and medians, have to stay exact.
+ *
+ * @param byRows otherwise all count the same, and only a scale of its own can tell one part from another
  */
-export function gridsOf(surveys: readonly Survey[]): Grid[] {
+export function gridsOf(surveys: readonly Survey[], byRows: boolean): Grid[] {
   const fits = ({ bits, areQuarters }: Survey, last: number): boolean => !areQuarters && endsAt(bits, last);
   const used = NARROW_TYPES.filter(
     ({ last, share }, type) =>
       sum(surveys.map((one) => (fits(one, last) ? roundedIn(one.users[type], share) : 0))) >= MIN_ROUNDED,
   );
-  return surveys.map((one) => used.find(({ last }) => fits(one, last)) ?? FLOAT32);
+  return surveys.map((one) => {
+    const ofEightBits = one.areQuarters ? undefined : eightBitGridOf(one.values);
+    if (!byRows) return ofEightBits === undefined || ofEightBits.scale === 1 ? NO_GRID : ofEightBits;
+    return ofEightBits ?? used.find(({ last }) => fits(one, last)) ?? FLOAT32;
+  });
 }
 
 /** The noise of one piece of work. A part that is sent again must have the same bytes, so it follows from a secret. */

@@ -5,6 +5,7 @@
  * No time ends a turn. A turn ends when a sum fails, or when a seat has lost its key.
  * Each further turn needs new work of all: with the old work of some, two sums would show the change of the others.
  */
+import { randomBytes } from 'node:crypto';
 import { backoffMs } from '../../../../../lib/base/index.ts';
 import type { World } from '../../../../world.ts';
 import { isFollower, wholeMembers } from '../agreement/group.ts';
@@ -15,6 +16,7 @@ import { type Promises, Voting } from '../agreement/voting.ts';
 import type { Wanted } from '../collectors/collection.ts';
 import type { Contribution } from '../rules/parts.ts';
 import { idOf, type State } from '../rules/state.ts';
+import { LossNoise } from './loss-noise.ts';
 import { Turn, type TurnOptions } from './turn.ts';
 
 /** After so many failed turns of a round, the next ones wait, since each costs training and gives a liar another sum. */
@@ -23,7 +25,7 @@ const FIRST_PAUSE_MS = 1000;
 const MAX_PAUSE_MS = 60_000;
 const MAX_WARNINGS = 32;
 
-export interface MaskedRoundOptions extends Omit<TurnOptions, 'onFailed'>, Pick<World, 'now'> {
+export interface MaskedRoundOptions extends Omit<TurnOptions, 'onFailed' | 'lossNoise'>, Pick<World, 'now'> {
   /** Random, and new for each start. */
   readonly nonce: string;
   /** MaskedRound.rows of the earlier process. */
@@ -41,6 +43,7 @@ interface Memory {
   /** The first round for which it can have forgotten no vote. */
   sureFrom: number;
   readonly warned: Set<string>;
+  readonly lossNoise: LossNoise;
 }
 
 export class MaskedRound {
@@ -60,7 +63,16 @@ export class MaskedRound {
     const sureFrom = isSure || group.leastOwners === undefined ? 0 : Number.POSITIVE_INFINITY;
     this.#options = options;
     this.#memory =
-      before === undefined ? { failures: 0, rows, hasJoined: false, sureFrom, warned: new Set() } : before.#memory;
+      before === undefined
+        ? {
+            failures: 0,
+            rows,
+            hasJoined: false,
+            sureFrom,
+            warned: new Set(),
+            lossNoise: new LossNoise(randomBytes(32)),
+          }
+        : before.#memory;
     this.#spawned = new Spawned(options);
     this.number = last?.round ?? 0;
     this.voting = new Voting({ group, self, round: this.number, turnMs: Number.POSITIVE_INFINITY }, promises);
@@ -216,6 +228,7 @@ export class MaskedRound {
       warned.add(sentence);
       warn(sentence);
     };
-    this.#turn = new Turn({ ...this.#options, warn: warnOnce, onFailed: (why) => this.#giveUp(why) }, turn);
+    const { lossNoise } = this.#memory;
+    this.#turn = new Turn({ ...this.#options, lossNoise, warn: warnOnce, onFailed: (why) => this.#giveUp(why) }, turn);
   }
 }

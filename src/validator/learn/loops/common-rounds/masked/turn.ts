@@ -1,4 +1,5 @@
 import { createHash, randomBytes } from 'node:crypto';
+import { isChosenByLoss } from '../../../../../api/index.ts';
 import { untilAborted } from '../../../../../lib/base/index.ts';
 import { haveQuorum, voterOf, wholeMembers } from '../agreement/group.ts';
 import type { Note, Origin, Proof, Signed, Told } from '../agreement/notes.ts';
@@ -19,6 +20,7 @@ import { obtain } from '../weights/downloads.ts';
 import { Change } from './change.ts';
 import { Dither, gridsOf } from './dither.ts';
 import { HarmVote } from './harm-vote.ts';
+import type { LossNoise } from './loss-noise.ts';
 import { TurnError, TurnKey } from './masks.ts';
 import { Sums, type SumsOptions } from './sums.ts';
 import { TurnSums, type TurnSumsOptions, type Work } from './turn-sums.ts';
@@ -30,6 +32,7 @@ export interface TurnOptions
   readonly start: { readonly state: State; readonly isOwn: boolean; readonly origin?: Origin };
   /** By what this member has seen itself: it has no sign of life of that peer, or the proof of a lie. */
   readonly isAway: (peer: string) => boolean;
+  readonly lossNoise: LossNoise;
   readonly warn: (sentence: string) => void;
   readonly onFailed: (why: string) => void;
 }
@@ -96,23 +99,22 @@ export class Turn {
     if (this.#stage !== 'training') return;
     this.#stage = 'bounding';
     this.#spawned.add(async (signal) => {
-      const { store, shapes, last, start } = this.#options;
+      const { store, shapes, rules, last, start, lossNoise } = this.#options;
       const whole = await this.offers.withFollowers(own);
       const weights = last === undefined ? start.state.result.digest : whole.rows === 0 ? undefined : whole.weights;
       const rows = rowsOf(whole);
       // The mean with followers hides the type, and not the grid.
       const trained = weights && new Change(store, shapes, undefined, own.weights ?? weights);
-      const dither = rows ? new Dither(gridsOf(trained ? await trained.surveys() : []), randomBytes(32)) : undefined;
+      const dither = new Dither(gridsOf(trained ? await trained.surveys() : [], Boolean(rows)), randomBytes(32));
       const change = new Change(store, shapes, last?.result.digest, weights, last && dither);
       const largest = weights === undefined ? shapes.map(() => 0) : await change.largest();
       signal.throwIfAborted();
       if (!largest.every(Number.isFinite)) throw new RangeError('The own weights have a number that is not finite.');
-      const { losses } = whole;
-      const fitted = dither &&
-        losses?.scale && { ...losses, scale: ditheredScale(losses.scale, dither.unitFor('scale')) };
+      const losses = whole.losses && lossNoise.addedTo(whole.losses, !isChosenByLoss(rules.best));
+      const scale = rows && losses?.scale && ditheredScale(losses.scale, dither.unitFor('scale'));
       const work = {
         ...whole,
-        ...(fitted && { losses: fitted }),
+        ...(losses && { losses: { ...losses, ...(scale && { scale }) } }),
         change,
         largest,
         ...(rows !== undefined && { rows }),

@@ -5,6 +5,7 @@ import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import { Notary } from '../../../../../../src/validator/learn/loops/common-rounds/agreement/notes.ts';
 import { Change } from '../../../../../../src/validator/learn/loops/common-rounds/masked/change.ts';
 import { Dither } from '../../../../../../src/validator/learn/loops/common-rounds/masked/dither.ts';
+import { LossNoise } from '../../../../../../src/validator/learn/loops/common-rounds/masked/loss-noise.ts';
 import { bytesOf } from '../../../../../../src/validator/learn/loops/common-rounds/masked/rings.ts';
 import { Turn, type TurnOptions } from '../../../../../../src/validator/learn/loops/common-rounds/masked/turn.ts';
 import {
@@ -68,6 +69,7 @@ describe('the test vectors of the secure sum', () => {
     const spies = [
       vi.spyOn(Change.prototype, 'surveys').mockResolvedValue([]),
       vi.spyOn(Dither.prototype, 'unitFor').mockReturnValue(0),
+      vi.spyOn(LossNoise.prototype, 'addedTo').mockImplementation((losses) => losses),
     ];
     onTestFinished(() => {
       for (const spy of spies) spy.mockRestore();
@@ -97,6 +99,7 @@ describe('the test vectors of the secure sum', () => {
         isAway: () => false,
         monotonic: () => 0,
         absentMs: 1,
+        lossNoise: new LossNoise(new Uint8Array(32)),
       };
       return new Turn({ ...options, ...told } as unknown as TurnOptions, 0);
     });
