@@ -8,6 +8,8 @@ import { cidOf, DAG_CBOR, merkleRoot } from '../../src/network/chunks/index.ts';
 import {
   addressOf,
   evidenceOf,
+  type NoteVoteOptions,
+  noteVote,
   type SignedVote,
   StakeKey,
   uncompressedKey,
@@ -75,17 +77,36 @@ function doubleVotes(): readonly string[] {
       signed(key, at % 2 === 0 ? 1 : 2, model, height, sha256(uintWord(2 * at + 1))),
     );
     if (evidence === undefined) throw new Error(`validators do not take the votes for height ${height} as evidence`);
-    const point = Buffer.from(uncompressedKey(key.publicKey), 'hex');
-    const votes = [...voteWords(evidence.a), ...voteWords(evidence.b)];
-    const struct = abi(
-      point.subarray(0, 32),
-      point.subarray(32),
-      { bytes: Buffer.from(model) },
-      uintWord(height),
-      ...votes,
-    );
-    return hex(Buffer.concat([uintWord(32), struct]));
+    return evidenceStruct(evidence.a, evidence.b);
   });
+}
+
+function evidenceStruct(a: SignedVote, b: SignedVote): string {
+  const { voter, model, age } = a.vote;
+  const point = Buffer.from(uncompressedKey(voter), 'hex');
+  const place = [point.subarray(0, 32), point.subarray(32), { bytes: Buffer.from(model) }, uintWord(age)];
+  return hex(Buffer.concat([uintWord(32), abi(...place, ...voteWords(a), ...voteWords(b))]));
+}
+
+/** Pairs of notes of key 1. Only the last is for one turn, and has two bodies. */
+function notePairs(): readonly string[] {
+  const note = (change: Partial<NoteVoteOptions>, key = keyOf(1)): SignedVote => {
+    const place = {
+      network: NETWORK,
+      voter: key.publicKey,
+      uid: 'm'.repeat(64),
+      group: SET,
+      subject: 'offer',
+      turn: 0,
+    };
+    const vote = noteVote({ ...place, body: uintWord(2), ...change });
+    return { vote, signature: key.sign(voteDigest(vote)) };
+  };
+  const first = note({ body: uintWord(1) });
+  const changes = [{ turn: 1 }, { subject: 'prepare' }, { group: NETWORK }, { network: SET }];
+  return [first, ...changes.map((change) => note(change)), note({}, keyOf(2)), note({})].map((second) =>
+    evidenceStruct(first, second),
+  );
 }
 
 /** The consent of key 1 to a deposit: key, identity, owner and signature. */
@@ -134,6 +155,7 @@ function pieceProofs(): readonly string[] {
 
 const vectors = {
   doubleVotes: doubleVotes(),
+  notePairs: notePairs(),
   consent: consent(),
   statementVote: statementVote(),
   pieceProofs: pieceProofs(),

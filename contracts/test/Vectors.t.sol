@@ -32,6 +32,19 @@ contract VectorsTest is Market {
         }
     }
 
+    function test_TwoNotesAreSlashedOnlyIfOneKeyHasSignedThemForOneTurn() public {
+        bytes[] memory vectors = all(".notePairs");
+        open(3);
+        for (uint256 i; i < 6; ++i) {
+            Evidence memory evidence = abi.decode(vectors[i], (Evidence));
+            refused(Votes.NotEvidence.selector);
+            stakes.slash(evidence);
+        }
+        stakes.slash(abi.decode(vectors[6], (Evidence)));
+        vm.assertTrue(stakes.depositOf(vm.addr(1)).state == Deposits.State.Slashed);
+        vm.assertTrue(stakes.depositOf(vm.addr(2)).state == Deposits.State.Active);
+    }
+
     function test_AStakeKeyConsentsToItsDepositAndVotesForAStatement() public {
         deploy(1);
         (address key, bytes32 identity, address from, Signature memory signature) =

@@ -1,5 +1,6 @@
 import type { EventEmitter } from 'node:events';
 import type { RoundLie } from '../network/membership/index.ts';
+import type { Evidence } from '../network/trust/index.ts';
 
 /** What services tell each other, with the arguments of each event. Listeners are called at once, and subscribe when they are built. */
 export interface ValidatorEventMap {
@@ -18,7 +19,7 @@ export interface ValidatorEventMap {
   /** This validator will not vote for the version that a peer has proposed. */
   versionRejected: [uid: string, proposer: string, height: number];
   /** A seat has lied in a common round. */
-  lie: [proof: RoundLie];
+  lie: [proof: RoundLie | Evidence];
   /** The last files of a deleted Model are gone, so nothing has to be remembered of it. See volume/leftovers.ts. */
   forgotten: [uid: string];
   /** In a joint network, a quorum of the seats has reached this age of a model, so a new version may be due. */

@@ -58,7 +58,13 @@ export const rootSchema = z.object({
   chain: cidLink.exactOptional(),
   factorsAt: count.exactOptional(),
   joint: z
-    .object({ id: digestText, owner: ownerText, number: count, blocked: z.array(ownerText).max(MAX_OWNERS) })
+    .object({
+      id: digestText,
+      owner: ownerText,
+      number: count,
+      blocked: z.array(ownerText).max(MAX_OWNERS),
+      isOnChain: z.literal(true).exactOptional(),
+    })
     .exactOptional(),
 });
 

@@ -66,6 +66,8 @@ export interface JointCharter {
   readonly number: number;
   /** Owners to whose seats nobody connects. They remain members, and their votes count when others pass them on. */
   readonly blocked: readonly string[];
+  /** The agreement names a chain. Unlike `Charter.chain`, it is the same for all owners. */
+  readonly isOnChain?: true;
 }
 
 /** A model that the network learns, with one generation of its spec. */

@@ -35,6 +35,7 @@ export * from './votes/consent.ts';
 export * from './votes/fault-tolerance.ts';
 export * from './votes/majority.ts';
 export * from './votes/messages.ts';
+export * from './votes/note-vote.ts';
 export * from './votes/proposer-order.ts';
 export * from './votes/quorum.ts';
 export * from './votes/set-certificate.ts';

@@ -114,6 +114,7 @@ function agreedTerms(agreement: Agreement, id: string, spec: JointSpec): Terms {
       owner: spec.owner,
       number: agreement.number,
       blocked: blockedOf(seats, spec.owner, spec.blocked ?? []),
+      ...(agreement.chain && { isOnChain: true }),
     },
     seats,
     models: modelsOf(agreement),

@@ -1,4 +1,5 @@
 import { ACCUSATION_REASONS, NODE_CONDITIONS, REASONS, shortCid, type ValidatorNodeStatus } from '../../api/index.ts';
+import { OF_ROUND } from '../../network/trust/index.ts';
 import { isProof } from '../objects/stake.ts';
 import { type DesiredCondition, falseCondition, trueCondition } from '../reconcile/conditions.ts';
 import type { Conviction } from '../reports/confirmed-convictions.ts';
@@ -48,13 +49,18 @@ export function trustedCondition(
   );
 }
 
+const twoNotes = (model: string): string => `two different offers or votes for one turn of a round of model ${model}`;
+
 function offenceOf(evidence: RecordedEvidence | Conviction) {
   const { model } = evidence;
   if ('versions' in evidence) {
     const { height, versions } = evidence;
+    const signed = model.endsWith(OF_ROUND)
+      ? twoNotes(model.slice(0, -OF_ROUND.length))
+      : `two versions of model ${model} for height ${height}: ${versions.map(shortCid).join(' and ')}`;
     return {
       reason: REASONS.DoubleVote,
-      what: `Its stake key has signed two versions of model ${model} for height ${height}: ${versions.map(shortCid).join(' and ')}.`,
+      what: `Its stake key has signed ${signed}.`,
       causes: 'the key may also be in use elsewhere, or an old copy of its volume was restored',
     };
   }
@@ -62,7 +68,7 @@ function offenceOf(evidence: RecordedEvidence | Conviction) {
   const signed = {
     FalseClaim: `an update of model ${model} that gives another result when it is repeated`,
     ForgedAnswer: `an answer of model ${model} that the certified version does not give`,
-    DoubleNote: `two different offers or votes for one turn of a round of model ${model}`,
+    DoubleNote: twoNotes(model),
     FalseSum: `a sum in a round of model ${model} that does not follow from its terms`,
   };
   const causes = 'it may run a changed image, or somebody else may have its identity key';

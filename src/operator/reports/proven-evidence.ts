@@ -1,5 +1,13 @@
 import type { Charter } from '../../network/membership/index.ts';
-import { type Evidence, EvidenceInbox, evidenceId, isAgainstMember } from '../../network/trust/index.ts';
+import {
+  type Evidence,
+  EvidenceInbox,
+  evidenceId,
+  isAgainstMember,
+  isNoteVote,
+  modelUidOf,
+  OF_ROUND,
+} from '../../network/trust/index.ts';
 
 /** A double vote that is proven, as the status of a ValidatorNode shows it. */
 export interface DoubleVote {
@@ -65,7 +73,7 @@ function doubleVoteOf(evidence: Evidence, charter: Charter): DoubleVote | undefi
     reason: 'DoubleVote',
     id: evidenceId(evidence),
     publicKey: a.vote.voter,
-    model: modelNameOf(a.vote.model, charter),
+    model: modelNameOf(modelUidOf(a.vote), charter) + (isNoteVote(a.vote) ? OF_ROUND : ''),
     height: a.vote.age,
     versions: [a.vote.version, b.vote.version],
   };

@@ -53,7 +53,6 @@ export async function buildEvidence(components: EvidenceComponents): Promise<Evi
   const accusations = new Accusations({ store: convictions, charter, splitOf, problems, log });
   for (const reason of ['DoubleNote', 'FalseSum'] as const)
     accusations.checkWith(reason, async (lie) => (isLie(lie) ? 'proven' : 'refuted'));
-  events.on('lie', (lie) => void accusations.add(lie));
   const exchange = new EvidenceExchange({
     store: state.evidence,
     reputation,
@@ -65,6 +64,7 @@ export async function buildEvidence(components: EvidenceComponents): Promise<Evi
         .catch((error: unknown) => log.error({ err: error }, 'could not save evidence')),
     random: world.random,
   });
+  events.on('lie', (lie) => ('seat' in lie ? void accusations.add(lie) : exchange.add(lie)));
   const withOverhead = (bytes: number): number =>
     bytes === 0 ? 0 : Math.min(MAX_ACCUSATION_BYTES, bytes + MAX_ACCUSATION_OVERHEAD_BYTES);
   const stateBytes = (uid: string): number => tasks.get(uid)?.learner?.maxStateBytes ?? 0;

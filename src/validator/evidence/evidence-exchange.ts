@@ -2,6 +2,7 @@ import type { Random } from '../../lib/base/index.ts';
 import type { Charter, Member } from '../../network/membership/index.ts';
 import { reportLimits } from '../../network/overlay/index.ts';
 import {
+  type Evidence,
   EvidenceInbox,
   type EvidenceStore,
   encodeEvidence,
@@ -41,14 +42,18 @@ export class EvidenceExchange {
 
   /** Takes the evidence in a report of another member. */
   onReport(from: string, reported: readonly Uint8Array[]): void {
-    const { store, reputation, charter, writing } = this.#options;
-    const current = charter();
+    const { reputation } = this.#options;
     for (const bytes of reported) {
       const evidence = this.#inbox.take(bytes);
       if (evidence === 'malformed') reputation.interaction(from, 'malformed');
-      if (typeof evidence === 'string' || !isAgainstMember(evidence, current)) continue;
-      writing(async () => void (await store.add(evidence)));
+      if (typeof evidence !== 'string') this.add(evidence);
     }
+  }
+
+  /** Keeps valid evidence, if it is against a member. */
+  add(evidence: Evidence): void {
+    const { store, charter, writing } = this.#options;
+    if (isAgainstMember(evidence, charter())) writing(async () => void (await store.add(evidence)));
   }
 
   /** Evidence for the next report: some of it at random, if there is more than fits. @param network only votes with this name */

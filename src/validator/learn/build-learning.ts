@@ -20,7 +20,7 @@ import { loadFiles, loadFilesOfCode, watchFiles } from './data/load-files.ts';
 import { ownFilesOf } from './data/own/own-files.ts';
 import { buildSplits } from './data/split/build-splits.ts';
 import { buildVetting } from './data/vetting.ts';
-import { buildCommonLoops } from './loops/common-rounds/build-common-loops.ts';
+import { buildCommonLoops, type CommonLoopComponents } from './loops/common-rounds/build-common-loops.ts';
 import { RoundHistories } from './loops/common-rounds/history/round-histories.ts';
 import { buildPace } from './loops/pace/build-pace.ts';
 import { LearningCurves } from './measuring/learning-curves.ts';
@@ -73,6 +73,7 @@ export interface LearningComponents
   readonly versions: CertifiedVersions;
   /** They are built first, since versions are made from them. Only this service starts and stops them. */
   readonly tasks: ModelTasks;
+  readonly voting: CommonLoopComponents['voting'];
   readonly bases: BaseSource;
   readonly uploads: OpenUpload;
   readonly embeddings: EmbeddingKeepers;

@@ -119,8 +119,10 @@ export async function buildServices(options: ValidatorOptions, world: World, rol
   const learning =
     uploads &&
     embeddings &&
+    voting &&
     buildLearning({
       ...context,
+      voting,
       tasks,
       versions,
       bases: adapters.bases,

@@ -1,6 +1,6 @@
 import path from 'node:path';
 import { everyAgeOf } from '../../api/index.ts';
-import type { SignerClient } from '../../network/trust/index.ts';
+import type { SetVote, SignerClient } from '../../network/trust/index.ts';
 import type { ValidatorContext } from '../context/context.ts';
 import type { Service } from '../service.ts';
 import { DoppelgangerProtection } from './doppelganger.ts';
@@ -13,6 +13,8 @@ import { VoteFloor } from './vote-floor.ts';
 export interface Voting extends Service, VotingKey {
   /** Votes are not signed with it directly, since that would bypass doppelganger protection. */
   readonly signer: Omit<SignerClient, 'sign'>;
+  /** See DoppelgangerProtection.signNote. */
+  readonly signNote: (vote: SetVote, signal: AbortSignal) => Promise<Uint8Array>;
 }
 
 export type VotingComponents = Pick<
@@ -88,6 +90,7 @@ export function buildVoting(components: VotingComponents, opened: AsyncDisposabl
     votedBefore: (uid) => doppelganger.votedUpTo(uid, stakeKey()),
     votesFrom: (uid) => doppelganger.votesFrom(uid),
     sign: (vote) => doppelganger.sign(vote),
+    signNote: (vote, signal) => doppelganger.signNote(vote, signal),
     onOwnVote: (vote) => {
       doppelganger
         .heard(vote)

@@ -9,6 +9,7 @@ import type { VoteFloor } from './vote-floor.ts';
 /** A validator that is a member for longer than this may have voted before. */
 const NEW_SECONDS = 600;
 const PROBLEM = 'stake key';
+const ELSEWHERE = 'this validator does not vote: its stake key is in use elsewhere';
 
 export interface DoppelgangerOptions {
   readonly signer: Pick<SignerClient, 'describe' | 'history' | 'sign'>;
@@ -82,6 +83,16 @@ export class DoppelgangerProtection {
   }
 
   /**
+   * Signs the vote for a note of a common round. No heights are skipped: a seat asks the others which turns are fresh.
+   * @throws SignerRefusedError, SignerUnavailableError
+   */
+  async signNote(vote: Vote, signal: AbortSignal): Promise<Uint8Array> {
+    if (this.#state?.publicKey === vote.voter && this.#state.elsewhere !== undefined)
+      throw new SignerRefusedError('NotReady', ELSEWHERE);
+    return this.#options.signer.sign(vote, 0, signal);
+  }
+
+  /**
    * Determines the key's possible earlier votes before there is something to sign, so that fewer heights are skipped, and saves it again if that has
    * failed. To be called about once a second.
    */
@@ -130,8 +141,7 @@ export class DoppelgangerProtection {
 
   async #unsureUpTo({ model, age, voter }: Vote): Promise<number> {
     const past = await this.#stateOf(voter);
-    if (past.elsewhere !== undefined)
-      throw new NotVotingError('DoubleVote', 'this validator does not vote: its stake key is in use elsewhere');
+    if (past.elsewhere !== undefined) throw new NotVotingError('DoubleVote', ELSEWHERE);
     const recorded = past.models[model];
     if (recorded === undefined) return 0;
     const upTo = recorded ?? this.#options.floor.of(model);

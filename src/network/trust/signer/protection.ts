@@ -2,6 +2,8 @@ import { randomUUID } from 'node:crypto';
 import { join } from 'node:path';
 import { oneAtATime } from '../../../lib/base/index.ts';
 import { type Disk, errorCode, realDisk, syncFolder, writeSynced } from '../../../lib/disk/index.ts';
+import { isNoteVote } from '../votes/note-vote.ts';
+import { recordNote } from './note-history.ts';
 import {
   DoubleVoteError,
   type Intent,
@@ -44,7 +46,8 @@ export interface ProtectionOptions {
  * which format a vote is signed.
  *
  * On disk: files `state-<seq>` with one line of JSON and its SHA-256, which are never overwritten. To record a vote, the store creates the file
- * with the next number (O_EXCL), writes and syncs it, and syncs the folder. Only then is the vote signed.
+ * with the next number (O_EXCL), writes and syncs it, and syncs the folder. Only then is the vote signed. For the notes of
+ * common rounds, see note-history.ts.
  *
  * Guarantees
  * - A crash at any step leaves either the old or the new state. An incomplete file (too short, or with NUL bytes) is recognised. Its vote was
@@ -120,7 +123,7 @@ export class ProtectionStore {
    */
   async protect<T>(intent: Intent, sign: () => T | Promise<T>, unsureUpTo = 0): Promise<T> {
     return this.#inTurn(async () => {
-      await this.#checkAndRecord(intent, unsureUpTo);
+      await (isNoteVote(intent) ? this.#recordNote(intent) : this.#checkAndRecord(intent, unsureUpTo));
       return sign();
     });
   }
@@ -168,6 +171,13 @@ export class ProtectionStore {
       await this.#append(this.#signed, true);
       this.#taken = true;
     });
+  }
+
+  /** A signer that opens the folder after the last check reads the new line. */
+  async #recordNote(intent: Intent): Promise<void> {
+    if (this.#taken) throw new ProtectionTakenError(this.#dir);
+    await recordNote(this.#dir, intent);
+    await this.#assertOwned();
   }
 
   async #checkAndRecord(intent: Intent, unsureUpTo: number): Promise<void> {

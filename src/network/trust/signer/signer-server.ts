@@ -1,5 +1,6 @@
 import Fastify, { type FastifyBaseLogger, type FastifyInstance, type FastifyReply, LogController } from 'fastify';
 import { errorMessage } from '../../../lib/base/index.ts';
+import { isNoteVote } from '../votes/note-vote.ts';
 import type { Vote } from '../votes/vote.ts';
 import type { GapGuard } from './gap-guard.ts';
 import type { ProtectionStore } from './protection.ts';
@@ -32,7 +33,7 @@ export interface SignerServerOptions {
   readonly terms?: (() => Promise<SignerTerms>) | undefined;
   /** Unix milliseconds. */
   readonly clock?: () => number;
-  /** Called with each vote before its signature is sent. If it fails, the signature is not sent. */
+  /** Called with each vote for a height before its signature is sent. If it fails, the signature is not sent. */
   readonly onVote?: (vote: Vote) => Promise<void>;
 }
 
@@ -135,7 +136,7 @@ export function signerServer({ signing, log, terms, clock = Date.now, onVote }: 
       const ruling = await ruleOn(intent, { terms: await terms?.(), gaps: now.gaps, unsureUpTo, now: clock() });
       if ('reason' in ruling) return refuse(reply, ruling.reason, ruling.message);
       const signature = await now.protection.protect(intent, () => now.key.sign(vote), ruling.unsureUpTo);
-      await onVote?.(vote);
+      if (!isNoteVote(vote)) await onVote?.(vote);
       log.debug({ model: vote.model, age: vote.age, version: vote.version }, 'signed a vote');
       return reply.send({ signature: Buffer.from(signature).toString('hex') });
     } catch (error) {

@@ -296,6 +296,13 @@ describe('the terms of a charter', () => {
     expect(seats[1]?.addresses).toEqual(['/ip4/10.0.0.1/tcp/5', '/ip6/::1/tcp/6']);
   });
 
+  it('say that the agreement names a chain, also if we do not use it', async () => {
+    const at = `0x${'5a'.repeat(20)}` as const;
+    const chain = { chainId: 31337, contracts: { stakes: at, jobs: at, storage: at, governance: at } };
+    const onChain = world({ list: [first, await signedBy(successor({ chain }), a, b, c)] });
+    expect([world(), onChain].map((one) => charterOf(one).joint?.isOnChain)).toEqual([undefined, true]);
+  });
+
   it('give seats the factors of their owners, also when the record is lost', async () => {
     const owners = first.agreement.owners.map((one) => (one.owner === 'c' ? one : { ...one, factor: 40 }));
     const charter = charterOf(world({ list: [first, await signedBy(successor({ owners }), a, b, c)] }));

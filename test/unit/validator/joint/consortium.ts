@@ -50,6 +50,8 @@ export class Consortium implements AsyncDisposable {
   readonly certificates: (Certificate & { readonly heardBy: string })[] = [];
   /** The model in the next charters of an owner, by its name, if it has changed. */
   readonly models = new Map<string, TrainingModel>();
+  /** Whether the next agreements name a chain. */
+  isOnChain = false;
   readonly #model: TrainingModel;
   readonly #opened = new AsyncDisposableStack();
   #owners: readonly Owner[] = [];
@@ -126,7 +128,8 @@ export class Consortium implements AsyncDisposable {
       voting: [{ from: 0, set: this.set.digest }],
     };
     const placement = { model: uid, index: 0, of: 1, holders: [birds.at(-1)!.member.peerId] };
-    await flock.charter(members, [model], [placement], { id: JOINT_ID, owner: name, number: this.#number, blocked });
+    const joint = { id: JOINT_ID, owner: name, number: this.#number, blocked };
+    await flock.charter(members, [model], [placement], this.isOnChain ? { ...joint, isOnChain: true } : joint);
     await operator.overlay.adopt(decodeSignedCharter(await readFile(flock.charterFile)));
   }
 

@@ -20,6 +20,7 @@ import { ROUND_NOTES_PROTOCOL, ROUND_SUMS_PROTOCOL, ROUND_WEIGHTS_PROTOCOL } fro
 import { isRecalling } from './rules/recall.ts';
 import type { State } from './rules/state.ts';
 import { stepsOf } from './settings.ts';
+import { StakeSigner, type StakeSignerOptions } from './stake-signer.ts';
 
 export interface CommonLoopComponents
   extends Pick<
@@ -27,6 +28,7 @@ export interface CommonLoopComponents
     'world' | 'state' | 'overlay' | 'charter' | 'roster' | 'topology' | 'metrics' | 'events' | 'idleness'
   > {
   readonly versions: CertifiedVersions;
+  readonly voting: Pick<StakeSignerOptions, 'signNote'>;
   readonly gate: Required<TrainingGate>;
   readonly histories: Pick<RoundHistories, 'change'>;
 }
@@ -52,11 +54,12 @@ export interface CommonTask extends Pick<CommonLoopOptions, OfTask> {
 
 /** Connects common rounds with the overlay, the volume, the gates and the versions of a validator. */
 export function buildCommonLoops(components: CommonLoopComponents): (task: CommonTask) => TrainingLoop {
-  const { world, state, gate, metrics, events, idleness, charter, histories } = components;
+  const { world, state, gate, metrics, events, idleness, charter, histories, voting } = components;
   return (task) => {
     const { model, learner, log } = task;
     const { uid, name } = model;
-    const keys = identityKeys(state.identity);
+    const stake = new StakeSigner({ sleep: world.sleep, signNote: voting.signNote, log });
+    const keys = { ...identityKeys(state.identity), signVote: stake.sign.bind(stake) };
     const metered = gate.meter(model, learner);
     const record = (change: (history: RoundHistory) => RoundHistory): void => {
       // A model that was removed can still settle a round, when its folder is already gone.
@@ -73,6 +76,7 @@ export function buildCommonLoops(components: CommonLoopComponents): (task: Commo
     return new CommonLoop({
       ...{ ...world, ...task, ...overOverlay(task, components), ...withVersions(task, components) },
       keys,
+      isFailing: () => task.isFailing() || stake.isWaiting,
       folder: path.join(state.checkpoints(uid), 'common-rounds'),
       rest: idleness.sleep,
       maxBytesToAll: ROUND_PART_BYTES,
@@ -84,6 +88,7 @@ export function buildCommonLoops(components: CommonLoopComponents): (task: Commo
       spentSteps: () => (charter()?.joint === undefined ? 0 : gate.spentSteps(uid)),
       isConvicted: (peer) => state.reputation.isConvicted(peer),
       onLie: (lie) => events.emit('lie', lie),
+      onDoubleVote: (evidence) => events.emit('lie', evidence),
       onTrained(trained) {
         metrics.updateSeconds.observe({ model: name }, trained.milliseconds / 1000);
         task.onTrained(trained);
@@ -116,7 +121,11 @@ function overOverlay(
     fleet() {
       const active = charter();
       const own = roster.trainersOf(uid).validators();
-      const joint = { seats: active?.joint && topology().voters(uid), agreement: active?.joint?.number };
+      const joint = {
+        seats: active?.joint && topology().voters(uid),
+        agreement: active?.joint?.number,
+        isOnChain: active?.joint?.isOnChain,
+      };
       return { network: active ? wireName(active) : '', own, ...joint, hasStakes: active?.chain !== undefined };
     },
     isConnected: (peer) => topology().peers().includes(peer),

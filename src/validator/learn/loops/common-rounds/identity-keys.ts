@@ -7,7 +7,7 @@ const text = (bytes: Uint8Array): string => Buffer.from(bytes).toString('base64u
 const jwkOf = (publicKey: Uint8Array) => ({ kty: 'OKP', crv: 'Ed25519', x: text(publicKey) });
 
 /**
- * Notes are signed with the identity key, since the signer allows the stake key only one vote for each height. libp2p's own methods may be
+ * Notes are signed with the identity key, which needs neither the signer nor a disk. libp2p's own methods may be
  * asynchronous, and import the key anew in each call.
  */
 export function identityKeys(identity: Uint8Array): Keys {

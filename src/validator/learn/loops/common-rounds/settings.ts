@@ -38,6 +38,8 @@ export interface Fleet {
   readonly seats: readonly Validator[] | undefined;
   /** The number of their agreement. With it, owners that come together again form a new group, in which no old note counts. */
   readonly agreement?: number | undefined;
+  /** Whether that agreement names a chain. */
+  readonly isOnChain?: boolean | undefined;
   /** Whether the owners have deposits on a chain. The weights of their seats are their stakes then. */
   readonly hasStakes?: boolean;
 }
@@ -62,10 +64,13 @@ export function groupOf(fleet: Fleet, { uid, run }: Subject, quorum: string): Gr
   const stakeKeyOf = (peer: string): string => seats?.find(({ peerId }) => peerId === peer)?.stakeKey ?? '';
   const liable = ownersOf(fleet) < MIN_FOR_MAJORITY ? [] : voters;
   const stakes = liable.map(({ peerId }) => ({ peerId, stakeKey: stakeKeyOf(peerId) }));
-  const facts = { network, uid, run, terms: sha256OfJson([EDITION, agreement, quorum, voters]), stakes };
+  const isOnChain = fleet.isOnChain === true && stakes.length > 0;
+  const terms = sha256OfJson([EDITION, agreement, quorum, voters, ...(isOnChain ? ['chain'] : [])]);
+  const facts = { network, uid, run, terms, stakes };
   const name = nameOfGroup(facts);
   return {
     ...(stakes.length > 0 && { facts }),
+    ...(isOnChain && { isOnChain }),
     ...{ ...name, id: idOfGroup(name), storedId: sha256OfJson([network, run, quorum, voters]), voters, quorum },
     ownSeats: seats === undefined ? [] : own.filter(votes).map(({ peerId }) => peerId),
     followers: own.filter((one) => !votes(one)).map(({ peerId, name }) => ({ peerId, name })),

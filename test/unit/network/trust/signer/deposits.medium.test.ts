@@ -1,4 +1,4 @@
-import { cp, mkdir, mkdtemp, readdir, rename, rm, writeFile } from 'node:fs/promises';
+import { cp, mkdir, mkdtemp, readdir, rename, rm, truncate, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { pino } from 'pino';
@@ -15,6 +15,7 @@ import {
 } from '../../../../../src/network/membership/index.ts';
 import {
   generateStakeKey,
+  noteVote,
   ProtectionStore,
   publicKeyOf,
   type Signer,
@@ -22,6 +23,7 @@ import {
   type SignerOptions,
   SignerRefusedError,
   startSigner,
+  type Vote,
   verifySignature,
 } from '../../../../../src/network/trust/index.ts';
 import { versionCid } from '../fixtures.ts';
@@ -126,10 +128,20 @@ class SignerPod implements AsyncDisposable {
 
   /** @returns `signed`, or why not */
   vote(age: number, { version = 1, model = 'digits', network = NAME } = {}): Promise<string> {
-    return this.client.sign({ v: 2, network, model, age, version: versionCid(version), set: NAME, voter }).then(
+    return this.#sign({ v: 2, network, model, age, version: versionCid(version), set: NAME, voter });
+  }
+
+  #sign(vote: Vote): Promise<string> {
+    return this.client.sign(vote).then(
       () => 'signed',
       (error: unknown) => (error instanceof SignerRefusedError ? error.code : Promise.reject(error)),
     );
+  }
+
+  /** The vote for an offer in a round. */
+  note(round: number, body: number): Promise<string> {
+    const place = { network: NAME, voter, uid: 'digits', group: NAME, subject: `offer ${round}`, turn: 0 };
+    return this.#sign(noteVote({ ...place, body: Uint8Array.of(body) }));
   }
 
   statement(period: number, version = 1): Promise<string> {
@@ -155,6 +167,36 @@ const keyIn = (state: 'Active' | 'Leaving' | 'Withdrawn') => ({
   keys: [{ key: addressOfKey(voter), limit: 1, wanted: 1, state }],
 });
 const active = keyIn('Active');
+
+describe('the notes of common rounds', () => {
+  it('get one signature for each turn, in any order and across restarts', async () => {
+    await using pod = await SignerPod.withDeposit();
+    for (let round = 40; round > 0; round--) expect(await pod.note(round, 1)).toBe('signed');
+    await pod.start();
+    expect([await pod.note(40, 2), await pod.note(40, 1)]).toEqual(['DoubleVote', 'signed']);
+    expect((await Promise.all([pod.note(41, 1), pod.note(41, 2)])).sort()).toEqual(['DoubleVote', 'signed']);
+    expect((await pod.client.history()).votes).toHaveLength(1);
+  });
+
+  it('get none from a restored copy, until a person confirms it', async () => {
+    await using pod = await SignerPod.withDeposit();
+    await pod.snapshot();
+    await pod.note(1, 1);
+    await pod.restore();
+    await pod.start();
+    expect(await pod.note(1, 2)).toBe('HistoryGap');
+    await pod.confirm();
+    expect(await pod.note(2, 1)).toBe('signed');
+  });
+
+  it('are recorded after a line that a crash has cut', async () => {
+    await using pod = await SignerPod.withDeposit();
+    await pod.note(1, 1);
+    const [file] = await readdir(pod.path('volume/notes'));
+    await truncate(pod.path(`volume/notes/${file}`), 60);
+    expect([await pod.note(1, 2), await pod.note(1, 1)]).toEqual(['signed', 'DoubleVote']);
+  });
+});
 
 describe('a signer with a charter', () => {
   it('votes only under the name in a charter of the authority, and consents only to what it says', async () => {

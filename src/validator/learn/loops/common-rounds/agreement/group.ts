@@ -22,6 +22,8 @@ export interface Group extends GroupName {
   readonly storedId: string;
   /** Present among three owners or more, where a seat is convicted for a lie. Between two, nobody could tell a restored seat the truth. */
   readonly facts?: GroupFacts;
+  /** Only with `facts`. A note that can convict a seat then counts only with the signature of its stake key. */
+  readonly isOnChain?: true;
   /** Sorted by peer id. */
   readonly voters: readonly Voter[];
   readonly quorum: string;

@@ -1,5 +1,6 @@
 import { createHmac } from 'node:crypto';
 import { deepEqual } from '../../../../../lib/base/index.ts';
+import type { Evidence } from '../../../../../network/trust/index.ts';
 import { Wakeup } from '../../../../wakeup.ts';
 import type { World } from '../../../../world.ts';
 import type { Wanted } from '../collectors/collection.ts';
@@ -59,6 +60,8 @@ export interface MemberOptions
   /** The steps of `learning.privacy` that the own cluster has spent. 0 without it, and in one fleet. */
   readonly spentSteps: () => number;
   readonly isFailing: () => boolean;
+  /** On a chain, it gets the proof of two notes in place of `onLie`. */
+  readonly onDoubleVote?: (evidence: Evidence) => void;
   readonly onSettled: (decision: Proof) => void;
   /** Member.attempt has changed. */
   readonly onAttempt: () => void;
@@ -253,7 +256,7 @@ export class Member {
     try {
       while (!signal.aborted) {
         if (this.#failure !== undefined) throw this.#failure.error;
-        if (!(await this.#step())) await this.#wakeup.sleep(TICK_MS, signal);
+        if (!(await this.#step(signal))) await this.#wakeup.sleep(TICK_MS, signal);
       }
     } finally {
       this.#stop.abort('stopped');
@@ -262,7 +265,7 @@ export class Member {
   }
 
   /** @returns whether there may be more to do at once */
-  async #step(): Promise<boolean> {
+  async #step(signal: AbortSignal): Promise<boolean> {
     const now = this.#options.monotonic();
     this.#followAttempt();
     const round = this.#round;
@@ -280,7 +283,8 @@ export class Member {
     const note = this.#votes && !isAsking ? round.next(now, this.#newcomer) : undefined;
     if (note !== undefined) {
       this.#record = await this.#save({ ...this.#record, promises: round.voting.promises });
-      this.#take(this.notary.sign(note));
+      const signed = await this.notary.withStake(this.notary.sign(note), signal);
+      if (signed !== undefined) this.#take(signed);
       return true;
     }
     const decision = this.#caughtUp ?? round.voting.decision;
@@ -382,9 +386,11 @@ export class Member {
 
   /** @param from undefined for a note that this member has just signed */
   #take(note: Signed, from?: string): void {
-    const { group, rules, monotonic, isConvicted, onLie } = this.#options;
+    const { group, rules, monotonic, isConvicted, onLie, onDoubleVote } = this.#options;
     const known = (): Signed[] => [...this.#round.notes, ...(this.#lastRound?.notes ?? [])];
-    if (from !== undefined) for (const lie of doubleNotesIn(note, known, group, this.notary)) onLie(lie);
+    for (const lie of from === undefined ? [] : doubleNotesIn(note, known, group, this.notary))
+      if ('seat' in lie) onLie(lie);
+      else onDoubleVote?.(lie);
     // A follower too must drop its own earlier offer, which would keep out the new one.
     if (note.kind === 'offer' && rules.masks !== undefined && note.attempt !== this.attempt) return;
     if ((note.kind === 'offer' || note.kind === 'masked') && from !== undefined && isConvicted(note.author)) return;
@@ -473,7 +479,10 @@ export class Member {
         ...(turn > 0 && { turn }),
         ...(own.attempt && { attempt: own.attempt }),
       } as const;
-      this.#take(this.notary.sign({ ...head, ...content, ...(!this.#votes && { via: to }) }, attached));
+      const offer = this.notary.sign({ ...head, ...content, ...(!this.#votes && { via: to }) }, attached);
+      const signed = await this.notary.withStake(offer, signal);
+      signal.throwIfAborted();
+      if (signed !== undefined) this.#take(signed);
     });
   }
 

@@ -2,7 +2,8 @@
 import { z } from 'zod';
 import { MAX_LATE_ROUNDS, MAX_ROUND_VOTERS } from '../../../../../api/index.ts';
 import { bytesUpTo, decodeChecked, encode, unlessMalformed } from '../../../../../lib/codec/index.ts';
-import { idOfGroup, MAX_NOTE_BYTES, signedInGroup } from '../../../../../network/membership/index.ts';
+import { idOfGroup, MAX_NOTE_BYTES, signedInGroup, slotOf } from '../../../../../network/membership/index.ts';
+import { noteVote, type SetVote, type SignedVote, verifyVote } from '../../../../../network/trust/index.ts';
 import { MAX_SCALE } from '../rules/calibration.ts';
 import { MAX_HARM } from '../rules/harm.ts';
 import type { Start } from '../rules/opening.ts';
@@ -22,6 +23,8 @@ const forEachVoter = <T extends z.ZodType>(item: T) => z.array(item).max(MAX_ROU
 export const envelopeSchema = signer.extend({
   body: bytesUpTo(MAX_NOTE_BYTES),
   attached: bytesUpTo(MAX_ATTACHED_BYTES).exactOptional(),
+  /** On a chain: the stake key's signature of the note as a vote. */
+  staked: bytesUpTo(64).exactOptional(),
 });
 export type Envelope = z.output<typeof envelopeSchema>;
 
@@ -129,6 +132,8 @@ export interface Keys {
   readonly self: string;
   sign(bytes: Uint8Array): Uint8Array;
   verify(author: string, bytes: Uint8Array, signature: Uint8Array): boolean;
+  /** With the stake key, for groups on a chain. Undefined if it is aborted, or if the key will never sign that. */
+  signVote?(vote: SetVote, signal: AbortSignal): Promise<Uint8Array | undefined>;
 }
 
 /** Tells peers that a note is here already. */
@@ -156,6 +161,20 @@ export class Notary {
     return { ...note, author, envelope: { author, body, signature, ...(attached && { attached }) } };
   }
 
+  /** Adds the signature of the stake key, where the note needs one. Undefined if it has got none. */
+  async withStake(note: Signed, signal: AbortSignal): Promise<Signed | undefined> {
+    const vote = this.#voteOf(note);
+    if (vote === undefined) return note;
+    const staked = await this.#keys.signVote?.(vote, signal);
+    return staked && { ...note, envelope: { ...note.envelope, staked } };
+  }
+
+  /** What the stake key has signed for a note. */
+  stakeIn(note: Signed): SignedVote | undefined {
+    const [vote, signature] = [this.#voteOf(note), note.envelope.staked];
+    return vote && signature && { vote, signature };
+  }
+
   signatureOf(body: Uint8Array): Uint8Array {
     return this.#keys.sign(signedInGroup(this.#group.id, body));
   }
@@ -172,7 +191,10 @@ export class Notary {
     const note = unlessMalformed(() => decodeChecked(body, noteSchema, { what: 'a note', maxBytes: MAX_NOTE_BYTES }));
     // Proofs have only the signatures of votes. A vote with a further field would make them invalid.
     if (note === undefined || Buffer.compare(encode(note), body) !== 0) return undefined;
-    return isVoter || note.kind === 'offer' || note.kind === 'presence' ? { ...note, author, envelope } : undefined;
+    if (!isVoter && note.kind !== 'offer' && note.kind !== 'presence') return undefined;
+    const signed = { ...note, author, envelope };
+    const [vote, signature = new Uint8Array()] = [this.#voteOf(signed), envelope.staked];
+    return vote === undefined || verifyVote({ vote, signature }) ? signed : undefined;
   }
 
   proves(proof: Proof, kind: 'prepare' | 'commit'): boolean {
@@ -205,6 +227,17 @@ export class Notary {
     const signers = new Set(voters.flatMap((voter) => (hasVoted(voter.peerId) ? voter.name : [])));
     const decided = signers.size > distrusted ? { state: origin.state, isSameRun: origin.run === run } : undefined;
     return [{ name, state: start, decided }];
+  }
+
+  /** Undefined for a note that needs no signature of a stake key. */
+  #voteOf(note: Signed): SetVote | undefined {
+    const { id: group, facts, isOnChain } = this.#group;
+    if (!isOnChain || facts === undefined) return undefined;
+    const { author, envelope } = note;
+    const [slot, voter] = [slotOf(note), facts.stakes.find(({ peerId }) => peerId === author)?.stakeKey];
+    if (slot === undefined || voter === undefined) return undefined;
+    const turn = ('turn' in note && note.turn) || 0;
+    return noteVote({ ...facts, voter, group, subject: `${author} ${slot}`, turn, body: envelope.body });
   }
 
   #hasVoted(proof: Proof, kind: 'prepare' | 'commit', group: string): (peer: string) => boolean {
