@@ -3,7 +3,7 @@ import { execFile } from 'node:child_process';
 import { readFile, stat, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
-import { codeMemoryBytes, codeVolumeBytes, MAX_CODE_WEIGHTS } from '../../src/api/index.ts';
+import { codeMemoryBytes, codeVolumeBytes } from '../../src/api/index.ts';
 import { newFleet } from '../../src/cli/train/fleet.ts';
 import { numpyPython, torchPython } from '../../test/code/python.ts';
 import { Home } from '../../test/scenario/cluster.ts';
@@ -11,6 +11,7 @@ import { Home } from '../../test/scenario/cluster.ts';
 const run = promisify(execFile);
 const NAME = 'large';
 const BERT = 'google-bert/bert-base-uncased';
+const BERT_WEIGHTS = 110e6;
 const DOWNLOAD = `from huggingface_hub import snapshot_download
 print(snapshot_download("${BERT}", allow_patterns=["config.json", "model.safetensors", "tokenizer*.json", "vocab.txt"]))`;
 
@@ -39,7 +40,7 @@ export async function measure({ weights, validators, rounds }: Trial): Promise<M
   const script = join(import.meta.dirname, isBert ? 'bert' : 'arrays', 'train.py');
   const home = await Home.make();
   try {
-    await startFleet(home, validators);
+    await startFleet(home, validators, isBert ? BERT_WEIGHTS : weights);
     const settings = isBert
       ? ['--config', `base=${base[0]}`, '--local-steps', '2']
       : ['--config', `weights=${weights}`];
@@ -55,8 +56,8 @@ export async function measure({ weights, validators, rounds }: Trial): Promise<M
   }
 }
 
-async function startFleet(home: Home, replicas: number): Promise<void> {
-  const needs = { memoryBytes: codeMemoryBytes(MAX_CODE_WEIGHTS), storageBytes: codeVolumeBytes(MAX_CODE_WEIGHTS) };
+async function startFleet(home: Home, replicas: number, weights: number): Promise<void> {
+  const needs = { memoryBytes: codeMemoryBytes(weights), storageBytes: codeVolumeBytes(weights, undefined, replicas) };
   const manifest = join(home.folder, 'fleet.json');
   await writeFile(manifest, JSON.stringify(newFleet({ name: 'flock', network: 'default', replicas, needs })));
   await home.done('up', '--cluster', 'embedded', '--manifest', manifest);

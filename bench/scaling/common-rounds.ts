@@ -65,7 +65,7 @@ function learnerOf({ trainer, prices, machine }: CommonRoundsOptions): Pick<Comm
   return {
     update: remote(engine.update),
     learner: {
-      ...{ code: undefined, maxMessageBytes: engine.maxMessageBytes, beginRound: remote(engine.beginRound) },
+      code: undefined,
       ...{
         snapshot: remote(engine.snapshot),
         load: remote(engine.load),

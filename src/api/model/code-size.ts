@@ -3,13 +3,15 @@ import { DEFAULT_HISTORY, DEFAULT_KEEP } from './history.ts';
 
 const MIB = 1024 * 1024;
 
-/** The most weights that code may exchange. Frozen ones are not sent, and do not count. */
-export const MAX_CODE_WEIGHTS = 128 * MIB;
+/** What the chunks of one version can hold. Frozen weights are not sent, and do not count. */
+export const MAX_CODE_WEIGHTS = 16 * 1024 * MIB;
 
 /** What a validator needs before it has any weights, with room for the parts of transfers. */
 const PROCESS_BYTES = 320 * MIB;
-/** A validator holds up to six copies of the weights. The seventh is for garbage, and for a request to evaluate a version. */
-const COPIES_IN_MEMORY = 7;
+/** Weights wait on the volume. Their pieces become garbage, of which this much may wait for the collector. */
+const MAX_GARBAGE_BYTES = 256 * MIB;
+/** The lists of chunks grow with the weights. */
+const WEIGHTS_PER_BYTE = 4;
 
 /** The two newest checkpoints, and the one that is being written. */
 const CHECKPOINTS = 3;
@@ -33,7 +35,8 @@ export interface StoringSpec {
 const bytesOf = (weights: number): number => 4 * weights;
 
 /** The memory in bytes that a validator needs for one Model with code. That includes the process itself. */
-export const codeMemoryBytes = (weights: number): number => PROCESS_BYTES + COPIES_IN_MEMORY * bytesOf(weights);
+export const codeMemoryBytes = (weights: number): number =>
+  PROCESS_BYTES + Math.min(MAX_GARBAGE_BYTES, 4 * bytesOf(weights)) + Math.ceil(weights / WEIGHTS_PER_BYTE);
 
 /**
  * The size in bytes of a validator's volume that holds one Model with code: its checkpoints, its versions with their history, and the

@@ -23,6 +23,7 @@ export async function checkFolder(out: string, shown: string): Promise<void> {
 
 /** Replaces what an earlier simulation has written, and leaves other files. @param scratch has the logs @throws CommandError */
 export async function writeResult(out: string, simulated: Simulated, scratch: string, json: string): Promise<void> {
+  using weights = simulated.weights;
   const place = async (path: string): Promise<string> => {
     await mkdir(dirname(join(out, path)), { recursive: true });
     return join(out, path);
@@ -32,7 +33,7 @@ export async function writeResult(out: string, simulated: Simulated, scratch: st
     // Otherwise a folder below the script would be sent with it.
     await writeFile(await place('.murmurationignore'), '*\n');
     for (const name of EARLIER) await rm(join(out, name), { recursive: true, force: true });
-    for (const { name, content } of codeFiles(simulated.tensors, simulated.description))
+    for (const { name, content } of await codeFiles(weights, simulated.description))
       await writeFile(await place(name), content);
     for (const { name, files } of simulated.sites) {
       await copyFile(logOf(scratch, name), await place(`logs/${name}.log`));

@@ -2,9 +2,9 @@
 import { type FileHandle, mkdir, open, rename, writeFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import type { PretrainedPin } from '../../api/index.ts';
-import { realDisk, syncFolder } from '../../lib/disk/index.ts';
+import { realDisk, syncFolder, writeAt } from '../../lib/disk/index.ts';
 import type { Extent } from '../../ml/downloads/index.ts';
-import { type PulledFile, writeAt } from './folder.ts';
+import type { PulledFile } from './folder.ts';
 
 export class BaseFolder implements AsyncDisposable {
   readonly part: string;

@@ -1,5 +1,6 @@
-/** The files for the weights of a Model with code. Pure. */
-import { encodeSafetensors } from '../../ml/pretrained/index.ts';
+/** The files for the weights of a Model with code. */
+import type { TensorStream } from '../../lib/codec/index.ts';
+import { streamSafetensors } from '../../ml/pretrained/index.ts';
 import { adapterFiles, adapterOf } from './code-adapter.ts';
 import { commonTensors } from './code-marks.ts';
 import type { CodeDescription } from './describe-version.ts';
@@ -8,13 +9,10 @@ import type { PulledFile } from './folder.ts';
 export const CODE_WEIGHTS_FILE = 'model.safetensors';
 
 /** The last one is the one to open. */
-export function codeFiles(
-  all: Parameters<typeof commonTensors>[0],
-  description: CodeDescription,
-): readonly PulledFile[] {
-  const [{ tensors, hasOwn }, adapter] = [commonTensors(all), adapterOf(description)];
-  const weights = { name: CODE_WEIGHTS_FILE, content: encodeSafetensors(tensors, metadataOf(description, hasOwn)) };
-  return [...(adapter === undefined ? [] : adapterFiles(adapter, tensors)), weights];
+export async function codeFiles(all: TensorStream, description: CodeDescription): Promise<readonly PulledFile[]> {
+  const [{ common, hasOwn }, adapter] = [await commonTensors(all), adapterOf(description)];
+  const weights = { name: CODE_WEIGHTS_FILE, content: streamSafetensors(common, metadataOf(description, hasOwn)) };
+  return [...(adapter === undefined ? [] : adapterFiles(adapter, common)), weights];
 }
 
 /** With this metadata, `murmuration.load` refuses a model whose frozen tensors are not those of the training, and adds local ones. */

@@ -2,17 +2,23 @@
  * The folder that a version is pulled into. It is filled under a temporary name that includes the version, and renamed when
  * it is complete. So an interrupted pull can continue, and there is never an incomplete model under the final name.
  */
-import { type FileHandle, mkdir, open, readFile, rename, stat, writeFile } from 'node:fs/promises';
+import { mkdir, open, readFile, rename, stat, writeFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
-import { errorCode, realDisk, syncFolder } from '../../lib/disk/index.ts';
+import { errorCode, realDisk, syncFolder, writeAt } from '../../lib/disk/index.ts';
 import { weightFilesOf } from '../../ml/learning/index.ts';
 import { chunkLength, type Manifest, matches } from '../../network/chunks/index.ts';
 
 /** A file that is added when all chunks are there. */
 export interface PulledFile {
   readonly name: string;
-  readonly content: string | Uint8Array;
+  /** Each piece of a stream lasts only until the next is asked for. */
+  readonly content: string | Uint8Array | AsyncIterable<Uint8Array>;
 }
+
+export const wholeContent = async (content: PulledFile['content']): Promise<Buffer> =>
+  typeof content === 'string' || content instanceof Uint8Array
+    ? Buffer.from(content)
+    : Buffer.concat(await Array.fromAsync(content, (piece) => Buffer.from(piece)));
 
 /** Splits a version's bytes into weight files of at most 4 MiB, as the TensorFlow.js converter does, at chunk boundaries. */
 export class Shards {
@@ -93,13 +99,6 @@ export class PulledFolder {
     await syncFolder(realDisk, this.part);
     await rename(this.part, this.#out);
     await syncFolder(realDisk, dirname(this.#out));
-  }
-}
-
-export async function writeAt(file: FileHandle, bytes: Uint8Array, offset: number): Promise<void> {
-  // A write can be short, for example when the disk gets full. The next one then says why.
-  for (let done = 0; done < bytes.byteLength; ) {
-    done += (await file.write(bytes, done, bytes.byteLength - done, offset + done)).bytesWritten;
   }
 }
 

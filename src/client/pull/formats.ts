@@ -2,7 +2,7 @@
 import { access } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import type { ModelSpec } from '../../api/index.ts';
-import { littleEndian } from '../../lib/codec/index.ts';
+import { littleEndian, tensorsIn } from '../../lib/codec/index.ts';
 import { ModelError } from '../../ml/data/index.ts';
 import {
   headFiles,
@@ -13,7 +13,7 @@ import {
   peftFiles,
   pulledField,
 } from '../../ml/learning/index.ts';
-import { assemble } from '../../network/chunks/index.ts';
+import { streamOfVersion } from '../../network/chunks/index.ts';
 import { failed, usageError } from '../errors.ts';
 import { adapterOf } from './code-adapter.ts';
 import { CODE_WEIGHTS_FILE, codeFiles } from './code-files.ts';
@@ -116,10 +116,10 @@ export interface Exported extends Pick<PulledVersion, 'manifest' | 'description'
 /** The files of a format; the last one is the one to open. @param folder has the weights @throws CommandError */
 export async function formatFiles(format: Format, pulled: Exported, folder: string): Promise<readonly PulledFile[]> {
   const { manifest, description, model, version, release } = pulled;
-  const readTensors = () => assemble(manifest, (_, chunk) => readChunk(folder, manifest, chunk));
-  if (isOfCode(description)) return codeFiles(await readTensors(), description);
+  const stream = streamOfVersion(manifest, (_, chunk) => readChunk(folder, manifest, chunk));
+  if (isOfCode(description)) return codeFiles(stream, description);
   if (format === 'tfjs') return tfjsFiles(pulled, description);
-  const tensors = await readTensors();
+  const tensors = await tensorsIn(stream);
   const metadata = { version, task: description.task, classes: JSON.stringify(classNamesOf(description)) };
   const exported = { name: model.name, description, tensors, metadata, release };
   const { hub, claim } = model.spec.architecture.pretrained ?? {};

@@ -6,7 +6,7 @@ import { jsonIfValid } from '../../lib/codec/index.ts';
 import { errorCode } from '../../lib/disk/index.ts';
 import { MAX_MANIFEST_BYTES, manifestCid } from '../../network/chunks/index.ts';
 import { CommandError, fileReason, usageError } from '../errors.ts';
-import { missingIn, type PulledFile, Shards } from '../pull/folder.ts';
+import { missingIn, type PulledFile, Shards, wholeContent } from '../pull/folder.ts';
 import { type Exported, FORMATS, type Format, formatFiles } from '../pull/formats.ts';
 import { MANIFEST_FILE, METADATA_FILE, schemaFile } from '../pull/model-files.ts';
 import type { DescribedManifest } from './job-folder.ts';
@@ -116,7 +116,7 @@ async function labelsOf(
 }
 
 async function hasContent(folder: string, { name, content }: PulledFile): Promise<boolean> {
-  const expected = Buffer.from(content);
+  const expected = await wholeContent(content);
   return (await readUpTo(join(folder, name), expected.length))?.equals(expected) === true;
 }
 

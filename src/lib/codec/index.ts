@@ -11,4 +11,5 @@ export * from './merkle.ts';
 export { encodeInParts, Hole } from './parts.ts';
 export { roundTrip, UNENCODABLE } from './round-trip.ts';
 export { Template } from './template.ts';
-export { allFinite, elementsOf, type NamedTensor } from './tensor.ts';
+export * from './tensor.ts';
+export * from './tensor-stream.ts';

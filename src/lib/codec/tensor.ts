@@ -14,3 +14,8 @@ export function allFinite(values: Float32Array): boolean {
   for (let i = 0; i < length; i++) if ((values[i] as number) * 0 !== 0) return false;
   return true;
 }
+
+export type TensorShape = Pick<NamedTensor, 'name' | 'shape'>;
+
+export const bytesOfShapes = (shapes: readonly TensorShape[]): number =>
+  shapes.reduce((bytes, { shape }) => bytes + Float32Array.BYTES_PER_ELEMENT * elementsOf(shape), 0);

@@ -2,6 +2,11 @@ import { dirname } from 'node:path';
 import { type Disk, errorCode } from './disk.ts';
 import { isVolumeFull, VolumeFullError } from './volume-full.ts';
 
+/** Content that need not fit into memory. Each piece lasts only until the next is asked for. */
+export interface SizedStream extends AsyncIterable<Uint8Array> {
+  readonly bytes: number;
+}
+
 export interface ReplaceOptions {
   /** Path of the temporary file, on the same volume. Default: `<file>.tmp`. */
   readonly temporary?: string;
@@ -18,7 +23,7 @@ export interface ReplaceOptions {
 export async function replaceFile(
   disk: Disk,
   path: string,
-  data: Uint8Array | readonly Uint8Array[],
+  data: Uint8Array | readonly Uint8Array[] | SizedStream,
   { temporary = `${path}.tmp`, syncFolder: sync = (folder) => syncFolder(disk, folder) }: ReplaceOptions = {},
 ): Promise<void> {
   const parts = data instanceof Uint8Array ? [data] : data;
@@ -30,7 +35,7 @@ export async function replaceFile(
   } catch (cause) {
     await disk.unlink(temporary).catch(() => undefined); // it may not exist; if it stays, the next write replaces it
     if (!isVolumeFull(cause) || cause instanceof VolumeFullError) throw cause;
-    const bytes = parts.reduce((sum, { byteLength }) => sum + byteLength, 0);
+    const bytes = 'bytes' in parts ? parts.bytes : parts.reduce((sum, { byteLength }) => sum + byteLength, 0);
     throw new VolumeFullError(dirname(path), bytes, { cause });
   }
 }
@@ -39,12 +44,12 @@ export async function replaceFile(
 export async function writeSynced(
   disk: Pick<Disk, 'open'>,
   path: string,
-  parts: readonly Uint8Array[],
+  parts: Iterable<Uint8Array> | AsyncIterable<Uint8Array>,
   flags: 'w' | 'wx',
 ): Promise<void> {
   const file = await disk.open(path, flags);
   try {
-    for (const part of parts) await file.writeFile(part);
+    for await (const part of parts) await file.writeFile(part);
     await file.sync();
   } finally {
     await file.close();

@@ -32,6 +32,16 @@ export function openStoredFile(file: string): StoredFile {
   };
 }
 
+/** Bytes that are read like a file. */
+export function openInMemory(bytes: Uint8Array): StoredFile {
+  const read: StoredFile['read'] = (position, into) => {
+    const part = bytes.subarray(position, position + into.length);
+    into.set(part);
+    return part.length;
+  };
+  return { bytes: bytes.length, read, [Symbol.dispose]: () => undefined };
+}
+
 /** The content of a file that is whole or in chunks. @throws DamagedChunkError, or the disk's error */
 export async function* streamFile(file: string): AsyncIterable<Uint8Array> {
   using opened = openStoredFile(file);

@@ -5,7 +5,16 @@
  */
 
 export type { ClaimedUpdate, Repeated } from './audit/types.ts';
-export type { CodeEvaluated, RunEnd, TrainingCode } from './code-types.ts';
+export {
+  type HeldWeights,
+  holdWeights,
+  isStored,
+  type ReceivedWeights,
+  receiveWeights,
+  storedStream,
+} from './code/held-weights.ts';
+export { checkSameTensors } from './code/same-tensors.ts';
+export type { CodeEvaluated, RunEnd, TrainingCode } from './code/types.ts';
 export {
   BackendUnavailableError,
   CheckpointsUnusableError,
@@ -53,7 +62,6 @@ export { rowsAt, type ScoredRows } from './task/scored-rows.ts';
 export { type ClassScores, type Scores, scoresOf } from './task/scores.ts';
 export { checkData } from './thread/check-data.ts';
 export { CheckpointStore } from './thread/checkpoint.ts';
-export { checkSameTensors, firstDifferentTensor } from './thread/code/same-tensors.ts';
 export { repeatOffline } from './thread/features/audits/repeat-offline.ts';
 export type { RoundHost } from './thread/features/workers/operations.ts';
 export { collectGarbage, freeSnapshot, freeStart } from './thread/free-memory.ts';

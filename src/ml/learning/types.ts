@@ -8,7 +8,7 @@ import type {
   PinnedFile,
   TrainedRows,
 } from '../../api/index.ts';
-import type { NamedTensor } from '../../lib/codec/index.ts';
+import type { NamedTensor, Weights } from '../../lib/codec/index.ts';
 import type {
   DataFile,
   DataLimits,
@@ -24,7 +24,7 @@ import type {
 } from '../data/index.ts';
 import type { Pipeline } from '../pipeline/index.ts';
 import type { Auditability, Claimant } from './audit/types.ts';
-import type { CodeFacts, TrainingCode } from './code-types.ts';
+import type { CodeFacts, TrainingCode } from './code/types.ts';
 import type { Relation } from './exchange/strategy.ts';
 import type { EmbeddingKeeper } from './head/embedding-keeper.ts';
 import type { LearnableModelSpec } from './spec.ts';
@@ -34,12 +34,9 @@ import type { CodeVersion, PulledModel } from './version-types.ts';
 export type { CodeVersion, NamedTensor, PulledModel, TargetScaling };
 
 /** A model's weights and their age. All learners of one model have tensors of the same names, shapes and order. */
-export interface Snapshot {
+export interface Snapshot extends Weights {
   /** Number of updates (mini-batches) that the model has seen. */
   readonly age: number;
-  readonly tensors: readonly NamedTensor[];
-  /** Only a learner with `code` can be given this in place of tensors: a file with their little-endian numbers. That spares it a copy. */
-  readonly file?: string | undefined;
 }
 
 /** Mean loss of the task, and accuracy, 0..1; NaN for regression. */
@@ -217,7 +214,7 @@ export interface LearnerInit {
   readonly ownReading?: OwnReading | undefined;
   /** If the architecture is `from`: the files of that model, as `loadStart` returns them. */
   readonly start?: StartModel | PulledModel | undefined;
-  /** The same with `spec.code`, as `loadCodeStart` returns it. It is for the maker of `code`, which answers `start` with it. */
+  /** The same with `spec.code`, as `loadCodeStart` returns it. It takes the place of the first weights. */
   readonly codeStart?: CodeVersion | undefined;
   /** Whether the Model has neither a checkpoint nor a certified version, so that refusing its `start` loses nothing. */
   readonly isUntrained?: boolean | undefined;
@@ -227,7 +224,7 @@ export interface LearnerInit {
   readonly embeddings?: EmbeddingKeeper | undefined;
   /** With `spec.pipeline`: what runs the layers. */
   readonly pipeline?: Pick<Pipeline, 'train'> | undefined;
-  /** With `spec.code`: what trains and evaluates. Then `data` is not read, and the calls of the learner have no deadline of their own. */
+  /** With `spec.code`: what trains and evaluates. Then `data` is not read, and the learner has no thread. */
   readonly code?: TrainingCode | undefined;
   /** How features are scaled, if not computed from `data`: for a model that others train on other rows. */
   readonly scaling?: ModelInput['scaling'] | undefined;

@@ -1,5 +1,5 @@
 import type { Architecture, TaskName } from '../../api/index.ts';
-import type { NamedTensor } from '../../lib/codec/index.ts';
+import type { NamedTensor, TensorStream } from '../../lib/codec/index.ts';
 import type { Encoding, InputScaling, TableSchema } from '../data/index.ts';
 import type { TargetScaling } from './task/task-options.ts';
 
@@ -27,7 +27,8 @@ export interface ModelDescription {
 
 /** A saved version of a Model with `code`. */
 export interface CodeVersion {
-  readonly tensors: readonly NamedTensor[];
+  /** It reads the saved files, and throws DataError or ModelError if they are damaged. */
+  readonly stream: TensorStream;
   /** Digest of the tensors that were not exchanged. */
   readonly frozen: string | undefined;
 }

@@ -1,5 +1,6 @@
 import { REASONS } from '../../api/index.ts';
 import { backoffMs, type Clock, deadline, errorMessage, type Log } from '../../lib/base/index.ts';
+import type { Weights } from '../../lib/codec/index.ts';
 import { type Manifest, updatesOf } from '../../network/chunks/index.ts';
 import { BaseUnusableError, NoMemoryError, type TrainedWeights } from '../inference/index.ts';
 import { descriptionOf, type ModelDescription } from '../learning/index.ts';
@@ -11,7 +12,7 @@ const BACKOFF_MS = 500;
 const MAX_BACKOFF_MS = 10_000;
 
 /** A version as it was read. */
-export interface ReadVersion extends Pick<TrainedWeights, 'tensors'> {
+export interface ReadVersion extends Weights {
   readonly version: Extract<VersionName, VersionId>;
   readonly manifest: Manifest;
 }
@@ -133,8 +134,8 @@ export class LoadedVersions {
     const { name, store, load, loadInPod, presentDescription, clock, log } = this.#options;
     const limit = deadline(clock, [entry.dropped.signal], READ_MS);
     const readBare = async (): Promise<ReadVersion> => {
-      const { manifest, tensors } = await store.read(cid, limit.signal);
-      return { version: { cid, age, updates: updatesOf(manifest) }, manifest, tensors };
+      const stored = await store.read(cid, limit.signal);
+      return { ...stored, version: { cid, age, updates: updatesOf(stored.manifest) } };
     };
     const read = async (): Promise<StoredWeights> => {
       const bare = await readBare();

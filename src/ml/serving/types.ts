@@ -1,5 +1,5 @@
 import type { Tokenization } from '../../lib/base/index.ts';
-import type { NamedTensor } from '../../lib/codec/index.ts';
+import type { Weights } from '../../lib/codec/index.ts';
 import type { SignedReceipt } from '../../network/audit/index.ts';
 import type { Manifest } from '../../network/chunks/index.ts';
 import type { CharterModel } from '../../network/membership/index.ts';
@@ -30,10 +30,7 @@ export interface VersionStore {
   /** Whether a version was replaced while this validator was away, and must not answer while it catches up. */
   isOutdated?(model: CharterModel, version: VersionId): boolean;
   /** Fetches missing chunks from neighbours. */
-  read(
-    cid: string,
-    signal: AbortSignal,
-  ): Promise<{ readonly manifest: Manifest; readonly tensors: readonly NamedTensor[] }>;
+  read(cid: string, signal: AbortSignal): Promise<Weights & { readonly manifest: Manifest }>;
 }
 
 /** The weights of a learner that was stopped for a change of spec or data. */

@@ -1,6 +1,14 @@
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import type { CID } from 'multiformats/cid';
-import { elementsOf, fromLittleEndian, littleEndian, MalformedError, type NamedTensor } from '../../lib/codec/index.ts';
+import {
+  elementsOf,
+  littleEndian,
+  MalformedError,
+  type NamedTensor,
+  type TensorStream,
+  tensorsIn,
+  type Weights,
+} from '../../lib/codec/index.ts';
 import type { StoredFile } from '../../lib/disk/index.ts';
 import { cidOf, matches } from './cid.ts';
 import { WrongBytesError } from './errors.ts';
@@ -155,23 +163,25 @@ export async function* checkedChunks(manifest: Manifest, getChunk: GetChunk): As
 }
 
 /**
- * Assembles the tensors of a version from its chunks. Every chunk is checked against its CID.
- * @throws MissingChunkError, WrongBytesError; MalformedError if a tensor is not float32
+ * The tensors of a version. Every chunk is checked against its CID when it is read, which throws MissingChunkError or WrongBytesError.
+ * @throws MalformedError if a tensor is not float32
  */
-export async function assemble(manifest: Manifest, getChunk: GetChunk): Promise<readonly NamedTensor[]> {
+export function streamOfVersion(manifest: Manifest, getChunk: GetChunk): TensorStream {
   const other = manifest.tensors.find(({ dtype }) => dtype !== 'float32');
   if (other !== undefined) throw new MalformedError('a version', `tensor ${other.name} is ${other.dtype}, not float32`);
-  const stream = new Uint8Array(manifest.bytes);
-  let index = 0;
-  for await (const bytes of checkedChunks(manifest, getChunk)) stream.set(bytes, index++ * manifest.chunkBytes);
-  const values = fromLittleEndian(stream.buffer);
-  let offset = 0;
-  return manifest.tensors.map(({ name, shape, bytes }) => {
-    const data = values.subarray(offset, offset + bytes / 4);
-    offset += data.length;
-    return { name, shape, data };
-  });
+  const shapes = manifest.tensors.map(({ name, shape }) => ({ name, shape }));
+  return { shapes, pieces: () => checkedChunks(manifest, getChunk) };
 }
+
+/** The same in memory. */
+export const assemble = async (manifest: Manifest, getChunk: GetChunk): Promise<readonly NamedTensor[]> =>
+  tensorsIn(streamOfVersion(manifest, getChunk));
+
+/** The same in the form that the learner of this version takes. */
+export const weightsOfVersion = async (manifest: Manifest, getChunk: GetChunk): Promise<Weights> =>
+  manifest.v === 2 && manifest.description.code !== undefined
+    ? { tensors: [], stream: streamOfVersion(manifest, getChunk) }
+    : { tensors: await assemble(manifest, getChunk) };
 
 /** Cuts arrays that follow one another into pieces of equal size. Only pieces that belong to several arrays are copied. */
 function* cut(arrays: readonly Uint8Array[], size: number): Iterable<Uint8Array> {

@@ -8,8 +8,9 @@ export function agreedCode(code: TrainingCode, agreed: CodeTensors | undefined):
     ...code,
     async start(slot) {
       const started = await code.start(slot);
-      const difference = tensorsDifference(agreed, codeTensorsOf(started));
+      const difference = tensorsDifference(agreed, codeTensorsOf({ ...started, tensors: started.weights.shapes }));
       if (difference === undefined) return started;
+      started.weights[Symbol.dispose]();
       throw new CodeFailedError(`The code builds another model than agreed: ${difference}. Correct the code.`);
     },
   };

@@ -2,6 +2,7 @@ import path from 'node:path';
 import type { Gauge, Registry } from 'prom-client';
 import { predictorIdOf, REASONS, type TrainingSpec } from '../../api/index.ts';
 import { aborted, deepEqual, defined, systemClock } from '../../lib/base/index.ts';
+import { streamOf } from '../../lib/codec/index.ts';
 import { gauge } from '../../lib/metrics/index.ts';
 import { type LearnerInit, sha256OfJson, validationSha256Of } from '../../ml/learning/index.ts';
 import { type CharterModel, hasData } from '../../network/membership/index.ts';
@@ -15,7 +16,6 @@ import { agreedCode } from './agreed-code.ts';
 import { codeOverLink } from './code-over-link.ts';
 import { codeRooms, serverBytesOf } from './code-room.ts';
 import { EndRuns } from './end-runs.ts';
-import { withFirstWeights } from './first-weights.ts';
 import { type KnownTensors, knownTensorsOf } from './known-tensors.ts';
 import type { Caller } from './server.ts';
 import { SiteFiles } from './site-files.ts';
@@ -129,10 +129,8 @@ export function buildCode(components: CodeComponents): Code {
     return { pod, upload, isFinished: isFinished(model.uid), kept, ...defined({ knownTensors }) };
   };
   const tensorsSoFar = ({ uid, spec }: CharterModel, init: LearnerInit, signal: AbortSignal) => {
-    // The numbers must not stay in memory.
-    const namesOf = (tensors: readonly { readonly name: string }[]) => tensors.map(({ name }) => ({ name }));
-    const restored = init.codeStart && { tensors: namesOf(init.codeStart.tensors) };
-    const checkpoint = init.resume && { age: init.resume.age, tensors: namesOf(init.resume.tensors) };
+    const restored = init.codeStart && { tensors: init.codeStart.stream.shapes };
+    const checkpoint = init.resume && { age: init.resume.age, tensors: streamOf(init.resume).shapes };
     return async (): Promise<KnownTensors> => {
       const [newest] = versions.stored.certified(uid);
       const within = AbortSignal.any([signal, AbortSignal.timeout(MANIFEST_MS)]);
@@ -200,14 +198,14 @@ export function buildCode(components: CodeComponents): Code {
     ofTraining: (uid) => pods.get(uid)?.record.ofTraining ?? {},
     gatewayRoutes: (gateway) => offerSiteFiles(gateway, filesOf),
     learnerHooks: {
-      create({ codeStart, ...init }, next, stopped) {
+      create(init, next, stopped) {
         const task = tasks.get(init.model.uid);
         const code = task?.model.spec.code;
         if (task === undefined || code === undefined) return next(init);
         // A Model that has just left the charter gets a pod that nobody can reach, until its task is stopped.
         const known = pods.get(init.model.uid);
         const { pod = new TrainingPod(systemClock), record } = known ?? {};
-        if (known !== undefined) known.knownTensors = tensorsSoFar(task.model, { ...init, codeStart }, stopped);
+        if (known !== undefined) known.knownTensors = tensorsSoFar(task.model, init, stopped);
         const link = pod.connect(task.progress.problem?.message);
         stopped.addEventListener('abort', link.close, { signal: link.broken });
         const takeSteps = (signal: AbortSignal) => components.takeSteps(task.model, signal);
@@ -215,11 +213,10 @@ export function buildCode(components: CodeComponents): Code {
           link,
           init.model,
           code,
-          rooms.of(task.model),
+          { room: rooms.of(task.model), folder: path.join(state.checkpoints(init.model.uid), 'incoming') },
           record && { name: options.name, record, monotonic: world.monotonic, takeSteps },
         );
-        const agreed = agreedCode(linked, code.tensors);
-        return next({ ...init, code: withFirstWeights(agreed, codeStart) });
+        return next({ ...init, code: agreedCode(linked, code.tensors) });
       },
       async loaded({ spec }) {
         // The operator shows that the code has joined.

@@ -1,19 +1,18 @@
 /** The result of the task `score`: the tensors `labels` and `scores`. Pure. */
-import { elementsOf, type NamedTensor } from '../../lib/codec/index.ts';
+import type { NamedTensor } from '../../lib/codec/index.ts';
 import { CodeFailedError, lossesWithClassBias } from '../../ml/learning/index.ts';
 import type { Place } from './weights-body.ts';
 
 const MAX_NUMBERS = 2 ** 22;
 
 /** @throws CodeFailedError */
-export const placeScores: Place = (tensors, numbers) => {
+export const checkScores: Place['check'] = (tensors, numbers) => {
   const [labels, scores] = tensors;
   const isPair = tensors.length === 2 && labels?.name === 'labels' && scores?.name === 'scores';
   if (!isPair || scores.shape.length !== 2 || `${labels.shape}` !== `${scores.shape[0]}` || numbers > MAX_NUMBERS)
     throw new CodeFailedError(
       `The result of the task score must have the tensors labels and scores, with a row for each label, and at most ${MAX_NUMBERS} numbers.`,
     );
-  return tensors.map((one) => ({ ...one, data: new Float32Array(elementsOf(one.shape)) }));
 };
 
 /** For each row. NaN if a label is no class. */

@@ -12,7 +12,7 @@ import { servePresence } from './presence.ts';
 import type { ServingCaller } from './serving/routes.ts';
 import { type CallerOfFiles, serveSiteFiles } from './site-routes.ts';
 import type { TrainingPod } from './training-pod.ts';
-import { bodyOf } from './weights-body.ts';
+import { bodyOf, sendStream } from './weights-body.ts';
 
 const BYTES = 'application/octet-stream';
 /** For each Model. A process has one open request, one for its presence, and one for its log. */
@@ -135,9 +135,7 @@ function serveTrainingPods(http: FastifyInstance, { callerOf, uploads }: CodeSer
     reply.raw.once('close', () => left.abort());
     const task = await caller.pod.next(session, { result, body: bodyOf(request.raw, bytes) }, left.signal);
     if (task === undefined) return reply.code(204).send();
-    reply.header('murmuration-task', asciiJson(task.fields));
-    if (task.body === undefined) return reply.send();
-    const length = task.body.reduce((sum, part) => sum + part.length, 0);
-    return reply.type(BYTES).header('content-length', length).send(Readable.from(task.body));
+    const headers = { 'murmuration-task': asciiJson(task.fields) };
+    return task.body === undefined ? reply.headers(headers).send() : sendStream(reply, task.body, headers);
   });
 }

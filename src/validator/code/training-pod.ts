@@ -1,9 +1,9 @@
 import { randomUUID } from 'node:crypto';
-import { aborted, type Clock, deadline, dropOldest, untilAborted } from '../../lib/base/index.ts';
-import type { NamedTensor } from '../../lib/codec/index.ts';
-import { CodeFailedError, CodeGoneError } from '../../ml/learning/index.ts';
+import { aborted, type Clock, deadline, dropOldest, toError, untilAborted } from '../../lib/base/index.ts';
+import type { SizedStream } from '../../lib/disk/index.ts';
+import { CodeFailedError, CodeGoneError, type ReceivedWeights } from '../../ml/learning/index.ts';
 import type { Result } from './messages.ts';
-import { type Body, type Place, readTensors } from './weights-body.ts';
+import { type Body, BrokenBodyError, type Place, receiveBody } from './weights-body.ts';
 
 /** A request without a task is answered after this time. */
 const POLL_MS = 30_000;
@@ -18,16 +18,15 @@ export interface Task {
     readonly do: 'start' | 'train' | 'evaluate' | 'score' | 'finish' | 'stop';
     readonly [field: string]: unknown;
   };
-  /** In parts, which must not change while the task is open. */
-  readonly body?: readonly Uint8Array[];
-  /** Present if the result has weights. They may take the place of those in `body`. */
+  readonly body?: SizedStream;
+  /** Present if the result has weights. */
   readonly place?: Place;
 }
 
 export interface Answer {
   readonly result: Result;
-  /** Absent if the task asks for no weights, or the code has sent none. */
-  readonly tensors?: readonly NamedTensor[];
+  /** Absent if the task asks for no weights, or the code has sent none. The caller disposes of them. */
+  readonly weights?: ReceivedWeights;
 }
 
 /** What a request brings. */
@@ -116,7 +115,9 @@ export class TrainingPod {
     // Code whose request has broken off sends its result again.
     if (answer === undefined)
       return session === this.#session && this.#open === undefined ? this.#withoutTask() : undefined;
-    const isNew = this.#take(answer) || id === undefined;
+    const isTaken = this.#take(answer);
+    if (!isTaken) answer.weights?.[Symbol.dispose]();
+    const isNew = isTaken || id === undefined;
     if (this.#open?.reading !== undefined && this.#open.task.body !== undefined)
       this.#break(new CodeGoneError('The code has sent only a part of its weights, and then asked for a task.'));
     // Code that has failed may want to end, and is not kept waiting.
@@ -174,13 +175,14 @@ export class TrainingPod {
       return { result };
     }
     open.reading = body;
-    // The training thread uses the memory as soon as the task has ended.
     const isCurrent = (): boolean => this.#open === open && open.reading === body && open.cancelTimeout !== undefined;
     try {
-      const tensors = await readTensors(body, place, isCurrent);
-      return isCurrent() ? { result, tensors } : undefined;
+      const weights = await receiveBody(body, place, isCurrent);
+      if (isCurrent()) return { result, weights };
+      weights[Symbol.dispose]();
+      return undefined;
     } catch (error) {
-      if (error instanceof CodeFailedError && isCurrent()) this.fail(error.message);
+      if (!(error instanceof BrokenBodyError) && isCurrent()) this.#break(toError(error));
       return undefined;
     } finally {
       body.skip();
@@ -199,7 +201,7 @@ export class TrainingPod {
     if (open?.cancelTimeout === undefined || open.id !== answer.result.id) return false;
     open.cancelTimeout();
     this.#open = undefined;
-    if (open.task.fields.do === 'start' && answer.tensors !== undefined) this.#hasJoined = true;
+    if (open.task.fields.do === 'start' && answer.weights !== undefined) this.#hasJoined = true;
     open.resolve(answer);
     return true;
   }

@@ -1,7 +1,8 @@
-/** Reads the safetensors that a pod sends straight into their place, without holding the body. All of it is hostile until checked here. */
-import { endianness } from 'node:os';
-import { elementsOf, type NamedTensor } from '../../lib/codec/index.ts';
-import { CodeFailedError } from '../../ml/learning/index.ts';
+/** Safetensors as the body of a message, which is never whole in memory. All that a pod sends is hostile until checked here. */
+import type { FastifyReply } from 'fastify';
+import { bytesOfShapes, pieceReader, type TensorShape, type TensorStream } from '../../lib/codec/index.ts';
+import type { SizedStream } from '../../lib/disk/index.ts';
+import { CodeFailedError, type ReceivedWeights, receiveWeights } from '../../ml/learning/index.ts';
 import { PretrainedError, parseSafetensorsHeader } from '../../ml/pretrained/index.ts';
 import { MAX_TENSORS } from '../../network/chunks/index.ts';
 
@@ -25,25 +26,36 @@ export function bodyOf(stream: AsyncIterable<Uint8Array>, bytes: number): Body {
   return { bytes, parts, skip: () => void drain().catch(() => undefined) };
 }
 
-type NamedShape = Pick<NamedTensor, 'name' | 'shape'>;
+/** The request has broken off, or its body is no longer wanted. */
+export class BrokenBodyError extends Error {
+  override readonly name = 'BrokenBodyError';
+}
 
-/**
- * Says where the numbers go, before any of them is read.
- * @param tensors sorted by name @param weights their number of weights
- * @returns tensors with these names and shapes @throws CodeFailedError
- */
-export type Place = (tensors: readonly NamedShape[], weights: number) => readonly NamedTensor[];
+/** Where the weights of a result go. */
+export interface Place {
+  readonly folder: string;
+  /** Is asked before any number is read. @param shapes sorted by name @throws CodeFailedError */
+  check(shapes: readonly TensorShape[], weights: number): void;
+}
 
-/**
- * @param mayWrite is asked before each write to the tensors
- * @returns the tensors of `place`, filled @throws CodeFailedError; any other error means that the body has not arrived
- */
-export async function readTensors(
-  { bytes, parts }: Body,
-  place: Place,
-  mayWrite = () => true,
-): Promise<readonly NamedTensor[]> {
-  const fill = filler(parts, mayWrite);
+/** @returns the tensors, sorted by name @throws CodeFailedError, BrokenBodyError, VolumeFullError, or the disk's error */
+export async function receiveBody(body: Body, place: Place, isWanted = () => true): Promise<ReceivedWeights> {
+  const stream = await openTensors(body.bytes, partsOf(body, isWanted));
+  const sorted = stream.shapes.toSorted((a, b) => (a.name < b.name ? -1 : 1));
+  place.check(sorted, bytesOfShapes(sorted) / 4);
+  return receiveWeights(place.folder, stream, sorted);
+}
+
+async function* partsOf({ parts }: Body, isWanted: () => boolean): AsyncIterable<Uint8Array> {
+  for (;;) {
+    const next = await parts.next().catch(() => undefined);
+    if (next?.done !== false || !isWanted()) throw new BrokenBodyError('The body has not arrived.');
+    yield next.value;
+  }
+}
+
+async function openTensors(bytes: number, parts: AsyncIterable<Uint8Array>): Promise<TensorStream> {
+  const { fill, rest } = pieceReader(parts);
   // The header is read from its start to its end, and zeros follow a body that is too short for its length.
   const read = async (from: number, length: number): Promise<Buffer> => {
     const into = Buffer.alloc(length);
@@ -53,56 +65,31 @@ export async function readTensors(
   const entries = await parseSafetensorsHeader('What the code has sent', bytes, read).catch((error: unknown) => {
     throw error instanceof PretrainedError ? new CodeFailedError(error.message) : error;
   });
-  const weights = entries.reduce((sum, entry) => sum + entry.bytes / 4, 0);
   for (const { name, dtype } of entries) {
     const shown = JSON.stringify(name.slice(0, 64));
     if (dtype !== 'F32') throw new CodeFailedError(`The code has sent tensor ${shown} as ${dtype}. Send it as F32.`);
     if (name === '' || Buffer.byteLength(name) > MAX_NAME_BYTES)
       throw new CodeFailedError(`The name of tensor ${shown} must have 1 to ${MAX_NAME_BYTES} bytes.`);
   }
-  if (weights === 0) throw new CodeFailedError('The code has sent no weights.');
+  if (bytesOfShapes(entries) === 0) throw new CodeFailedError('The code has sent no weights.');
   if (entries.length > MAX_TENSORS)
     throw new CodeFailedError(`The code has sent ${entries.length} tensors, but the limit is ${MAX_TENSORS}.`);
-  const tensors = place(
-    entries.toSorted((a, b) => (a.name < b.name ? -1 : 1)),
-    weights,
-  );
-  const byName = new Map(tensors.map(({ name, data }) => [name, data]));
-  for (const { name } of entries) {
-    const data = byName.get(name) ?? new Float32Array();
-    const into = Buffer.from(data.buffer, data.byteOffset, data.byteLength);
-    await fill(into);
-    if (endianness() === 'BE') into.swap32();
-  }
-  return tensors;
+  return { shapes: entries.map(({ name, shape }) => ({ name, shape })), pieces: rest };
 }
 
-/** Tensors that follow one another in memory which the training thread can use too. */
-export const inSharedMemory: Place = (tensors, weights) => {
-  const flat = new Float32Array(new SharedArrayBuffer(4 * weights));
-  let end = 0;
-  return tensors.map(({ name, shape }) => {
-    const from = end;
-    end += elementsOf(shape);
-    return { name, shape, data: flat.subarray(from, end) };
-  });
-};
-
-/** Returns a function that fills an array with the next bytes. */
-function filler(parts: AsyncIterator<Uint8Array>, mayWrite: () => boolean): (into: Uint8Array) => Promise<void> {
-  let rest: Uint8Array = new Uint8Array();
-  return async (into) => {
-    for (let filled = 0; filled < into.length; ) {
-      if (rest.length === 0) {
-        const next = await parts.next();
-        if (next.done === true) throw new Error('the body has ended early');
-        rest = next.value;
-      }
-      if (!mayWrite()) throw new Error('the body is no longer wanted');
-      const piece = rest.subarray(0, into.length - filled);
-      into.set(piece, filled);
-      filled += piece.length;
-      rest = rest.subarray(piece.length);
-    }
-  };
+/** Answers with a stream. If reading it fails, the connection ends, and the client asks again. */
+export async function sendStream(reply: FastifyReply, body: SizedStream, headers: object = {}): Promise<void> {
+  const { raw } = reply.hijack();
+  const closed = new Promise<boolean>((resolve) => raw.once('close', () => resolve(false)));
+  // The next piece may take the memory of this one.
+  const write = (piece: Uint8Array): Promise<boolean> =>
+    new Promise((resolve) => raw.write(piece, (error) => resolve(!error)));
+  raw.writeHead(200, { ...headers, 'content-type': 'application/octet-stream', 'content-length': body.bytes });
+  try {
+    for await (const piece of body) if (!(await Promise.race([write(piece), closed]))) return;
+    raw.end();
+  } catch (error) {
+    raw.destroy();
+    reply.log.warn({ err: error }, 'weights cannot be read for the code');
+  }
 }

@@ -51,7 +51,9 @@ export function evaluationService(options: EvaluationOptions): Required<Pick<Ser
   const evaluate = async (model: CharterModel, learner: Analyst, run: TrainingRun, cid?: CID): Kept['result'] => {
     const version = cid && (await stored.read(cid, AbortSignal.timeout(READ_MS)));
     if (version !== undefined && !(version.manifest.v === 2 && isComparable(version.manifest, run))) return undefined;
-    const weights = version ? { age: version.manifest.age, tensors: version.tensors } : await learner.snapshot();
+    const weights = version
+      ? { age: version.manifest.age, tensors: version.tensors, stream: version.stream }
+      : await learner.snapshot();
     return {
       version: { age: weights.age, cid: cid?.toString() },
       isOwn: hasOwnProbe(model.spec.data),

@@ -93,7 +93,7 @@ export class ModelTask {
   #loop: TrainingLoop | undefined;
   #shared: SharedEvaluation | undefined;
   /** The revision of the learner that the shown figures were measured for. */
-  #evaluatedRevision: number | undefined;
+  #evaluatedRevision: Learner['revision'];
   /** See {@link ModelTask.alone}. */
   #alone: AloneResult | 'none' | undefined;
   #running: Promise<void> = Promise.resolve();
@@ -333,10 +333,10 @@ export class ModelTask {
       await this.#work(learner, loop, end);
     } catch (error) {
       isSound = !(error instanceof TrainingDivergedError);
-      // This fails if its thread has stopped. The last checkpoint is used then.
       const isOfCode = error instanceof CodeGoneError || error instanceof CodeFailedError;
-      const keepsProgress = error instanceof LearnerMovedError || (isOfCode && this.#learner !== undefined);
-      if (keepsProgress && !(await checkpoints.save(learner).catch(() => true)))
+      if (isOfCode && this.#learner !== undefined) await checkpoints.save(learner).catch(() => undefined);
+      // This fails if its thread has stopped. The last checkpoint is used then.
+      if (error instanceof LearnerMovedError && !(await checkpoints.save(learner).catch(() => true)))
         this.#unsaved = await learner.snapshot();
       throw error;
     } finally {

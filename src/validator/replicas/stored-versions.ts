@@ -1,9 +1,8 @@
 import type { CID } from 'multiformats/cid';
 import { isGossipCode, isJudgedLocally, servingPolicyOf } from '../../api/index.ts';
 import { dropOldest } from '../../lib/base/index.ts';
-import type { NamedTensor } from '../../lib/codec/index.ts';
+import type { Weights } from '../../lib/codec/index.ts';
 import {
-  assemble,
   type BestVersion,
   bestVersionOf,
   type ChunkFetcher,
@@ -13,6 +12,7 @@ import {
   type Holdings,
   type Manifest,
   parseBlockCid,
+  weightsOfVersion,
 } from '../../network/chunks/index.ts';
 import {
   type Charter,
@@ -247,17 +247,25 @@ export class StoredVersions {
   }
 
   /**
-   * The weights of a version. Chunks that are not here are fetched from neighbours.
+   * The weights of a version. Chunks that are not here are fetched from neighbours. A stream keeps them on the volume while it is read.
    * @throws FetchStalledError, MalformedError, VolumeFullError, or the signal's reason
    */
-  read(
-    cid: CID,
-    signal: AbortSignal,
-  ): Promise<{ readonly manifest: Manifest; readonly tensors: readonly NamedTensor[] }> {
-    return this.withChunks(cid, signal, async (manifest, getChunk) => ({
+  async read(cid: CID, signal: AbortSignal): Promise<Weights & { readonly manifest: Manifest }> {
+    const version = await this.withChunks(cid, signal, async (manifest, getChunk) => ({
       manifest,
-      tensors: await assemble(manifest, getChunk),
+      ...(await weightsOfVersion(manifest, getChunk)),
     }));
+    const [{ manifest, stream }, reading] = [version, this.#reading];
+    async function* pieces(): AsyncIterable<Uint8Array> {
+      const blocks = [cid, ...manifest.chunks].map(String);
+      reading.add(blocks);
+      try {
+        yield* stream?.pieces() ?? [];
+      } finally {
+        reading.delete(blocks);
+      }
+    }
+    return stream === undefined ? version : { ...version, stream: { ...stream, pieces } };
   }
 
   /** Fetches the chunks of a version, and keeps them on the volume while `use` runs. @throws as {@link StoredVersions.read} */

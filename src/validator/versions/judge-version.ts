@@ -8,7 +8,6 @@ import { type BestVersion, FetchStalledError, type Manifest, WrongBytesError } f
 import type { CharterModel } from '../../network/membership/index.ts';
 import type { Proposal, Verdict } from '../../network/trust/index.ts';
 import type { Judged, WeightsCheck } from '../hooks.ts';
-import { withOneCopy } from '../learn/learner/one-copy.ts';
 import { agreedEpochsStart, type CertifiedRun } from '../learn/run/plan-run.ts';
 import { hasSameBase, heldOutOf } from '../learn/run/training-run.ts';
 import { canDescribe } from './propose-version.ts';
@@ -81,11 +80,11 @@ export async function judge(proposal: Proposal, options: JudgeOptions): Promise<
     if (manifest.v === 2 && (manifest.best?.age ?? 0) > context.certifiedAge) return 'later';
     if (hasCommonRounds(model.spec) && context.rounds === undefined) return 'later';
     const objection = context.rounds
-      ? (checkManifest(manifest, context) ?? (await checkResult(opened, learner, context)))
+      ? (checkManifest(manifest, context) ?? (await checkResult(opened, context)))
       : (checkClaims(manifest, model.spec) ??
         checkManifest(manifest, context) ??
         checkEpochsStart(manifest, context, model.spec) ??
-        (await withOneCopy(learner, () => checkWeights(opened, learner, context, model.spec, options))));
+        (await checkWeights(opened, learner, context, model.spec, options)));
     if (objection === undefined) return 'accept';
     const { why, ...numbers } = objection;
     const { age, proposer } = proposal;
@@ -140,12 +139,9 @@ function checkManifest(manifest: Manifest, context: VoterContext): Objection | u
 
 async function checkResult(
   { manifest, snapshot, isOwnResult }: OpenedVersion,
-  learner: Judged,
   context: VoterContext,
 ): Promise<Objection | undefined> {
-  const why = isOwnResult
-    ? await checkRound(manifest, undefined, context)
-    : await withOneCopy(learner, () => checkRound(manifest, async () => (await snapshot()).tensors, context));
+  const why = await checkRound(manifest, isOwnResult ? undefined : snapshot, context);
   return why === undefined ? undefined : { why };
 }
 

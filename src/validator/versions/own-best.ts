@@ -91,8 +91,8 @@ export class OwnBest {
       try {
         const manifest = await stored.manifest(cid, signal);
         const isMeasurable = manifest.v === 2 && manifest.model === uid && isComparable(manifest, run);
-        const tensors = isMeasurable ? (await stored.read(cid, signal)).tensors : undefined;
-        const loss = tensors && (await learner.validate({ age: manifest.age, tensors }));
+        const { tensors, stream } = isMeasurable ? await stored.read(cid, signal) : {};
+        const loss = tensors && (await learner.validate({ age: manifest.age, tensors, stream }));
         losses.set(text, loss === undefined || loss < MAX_LOSS ? loss : MAX_LOSS);
       } catch (error) {
         log.debug({ err: error, version: text }, 'a version cannot be validated yet');

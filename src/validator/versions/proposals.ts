@@ -3,7 +3,6 @@ import { hasCommonRounds, hasOwnProbe } from '../../api/index.ts';
 import { MalformedError } from '../../lib/codec/index.ts';
 import type { Learner } from '../../ml/learning/index.ts';
 import {
-  assemble,
   type Block,
   type BuiltVersion,
   buildVersionInSteps,
@@ -11,10 +10,10 @@ import {
   type Manifest,
   parseBlockCid,
   type VersionOutline,
+  weightsOfVersion,
 } from '../../network/chunks/index.ts';
 import type { CharterModel } from '../../network/membership/index.ts';
 import type { Certificate, Proposal, Verdict, VotingSet } from '../../network/trust/index.ts';
-import { withOneCopy } from '../learn/learner/one-copy.ts';
 import { transferMs } from '../member-protocols.ts';
 import { BestOffers } from './best-offers.ts';
 import { JUDGE_MS, judge, type OpenedVersion, type VoterContext } from './judge-version.ts';
@@ -63,7 +62,7 @@ export class Proposals {
     if (model === undefined || context === undefined || learner === undefined) return undefined;
     if (this.#options.task(uid)?.loop?.hasReached?.(height) === false) return undefined;
     if (hasCommonRounds(model.spec)) return this.#ofRound(model, height, context);
-    return withOneCopy(learner, () => this.#ofLearner(model, height, learner, context));
+    return this.#ofLearner(model, height, learner, context);
   }
 
   /** It needs neither the learner nor a copy of the weights, so the next round goes on meanwhile. */
@@ -180,7 +179,7 @@ export class Proposals {
       (manifest.model === model && (await storeOwnChunks(manifest, task(model)?.loop?.common, store)));
     if (isOwnResult) this.#cutFromResult.set(model, version);
     if (manifest.model === model) await fetcher.fetch(cid, { chunks: 'all', sources, signal });
-    const snapshot = async () => ({ age, tensors: await assemble(manifest, (chunk) => store.get(chunk)) });
+    const snapshot = async () => ({ age, ...(await weightsOfVersion(manifest, (chunk) => store.get(chunk))) });
     return { manifest, snapshot, isOwnResult };
   }
 }

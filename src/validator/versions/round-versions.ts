@@ -1,13 +1,13 @@
 /** The versions of a Model with `learning.commonRounds`. A vote says that a quorum has decided on these weights, and needs no loss. */
 import { deepEqual } from '../../lib/base/index.ts';
-import type { NamedTensor } from '../../lib/codec/index.ts';
+import { streamOf, type Weights } from '../../lib/codec/index.ts';
 import type { Snapshot } from '../../ml/learning/index.ts';
 import { type ChunkStore, chunksIn, type Manifest, type Provenance, updatesOf } from '../../network/chunks/index.ts';
 import { certifiedOf, claimOf, weightsOf } from '../learn/loops/common-rounds/certified.ts';
 import type { Measured, State } from '../learn/loops/common-rounds/rules/state.ts';
 import type { CommonRounds } from '../learn/loops/common-rounds/types.ts';
 import { digestOf } from '../learn/loops/common-rounds/weights/store.ts';
-import { piecesOfTensors, shapesOf } from '../learn/loops/common-rounds/weights/tensors.ts';
+import { shapesOf } from '../learn/loops/common-rounds/weights/tensors.ts';
 import type { VersionContext } from './propose-version.ts';
 
 export interface RoundsContext extends VersionContext {
@@ -63,22 +63,24 @@ export async function storeOwnChunks(
 export async function withWeightsOf<T extends object>(
   manifest: Manifest,
   rounds: CommonRounds | undefined,
-  read: () => Promise<Pick<Snapshot, 'tensors'>>,
+  read: () => Promise<Weights>,
   use: (weights: Snapshot) => Promise<T>,
 ): Promise<T> {
   const [result, age] = [weightsOf(manifest), updatesOf(manifest)];
   const fits = result !== undefined && deepEqual(shapesOf(manifest.tensors), rounds?.shapes);
   const used = fits ? await rounds?.lend({ ...result, age }, use) : undefined;
-  return used ?? use({ age, tensors: (await read()).tensors });
+  if (used !== undefined) return used;
+  const { tensors, stream } = await read();
+  return use({ age, tensors, stream });
 }
 
 /**
- * @param tensors undefined if {@link storeOwnChunks} has compared them
+ * @param read undefined if {@link storeOwnChunks} has compared them
  * @returns why a proposed version is not what the rounds have decided, if it is not
  */
 export async function checkRound(
   manifest: Manifest,
-  tensors: (() => Promise<readonly NamedTensor[]>) | undefined,
+  read: (() => Promise<Weights>) | undefined,
   context: RoundsContext,
 ): Promise<string | undefined> {
   const { rounds, run } = context;
@@ -98,7 +100,6 @@ export async function checkRound(
     return 'it names other ages than its round';
   const fits =
     deepEqual(shapesOf(manifest.tensors), rounds.shapes) && manifest.tensors.every(({ dtype }) => dtype === 'float32');
-  const isResult =
-    fits && (tensors === undefined || (await digestOf(piecesOfTensors(await tensors()))) === weights.digest);
+  const isResult = fits && (read === undefined || (await digestOf(streamOf(await read()).pieces())) === weights.digest);
   return isResult ? undefined : 'its weights are not the result of its round';
 }

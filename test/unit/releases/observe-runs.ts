@@ -2,7 +2,7 @@
 import { join } from 'node:path';
 import { TrainingSpec } from '../../../src/api/index.ts';
 import { systemClock } from '../../../src/lib/base/index.ts';
-import type { NamedTensor } from '../../../src/lib/codec/index.ts';
+import { type NamedTensor, streamOf, tensorsIn } from '../../../src/lib/codec/index.ts';
 import { realDisk } from '../../../src/lib/disk/index.ts';
 import { codeOverLink } from '../../../src/validator/code/code-over-link.ts';
 import type { Room } from '../../../src/validator/code/code-room.ts';
@@ -10,7 +10,7 @@ import { createCodeServer } from '../../../src/validator/code/server.ts';
 import { TrainingPod } from '../../../src/validator/code/training-pod.ts';
 import { runFile } from '../../../src/validator/learn/run/run-record.ts';
 import { HistoryStore } from '../../../src/validator/volume/history-store.ts';
-import { runPod, vector } from '../validator/code/scripted-pod.ts';
+import { NO_FOLDER, runPod, vector } from '../validator/code/scripted-pod.ts';
 
 export const runsOf = (release: string): string => join(import.meta.dirname, 'recorded', release, 'runs');
 
@@ -49,7 +49,10 @@ export async function converse() {
     now: (validators) => ({ spec: SPEC, validators, others: [], memoryLimit: 2 ** 40, volumeSize: 2 ** 40 }),
     take: () => undefined,
   };
-  const code = codeOverLink(pod.connect(), { uid: 'uid', name: 'mine', spec: SPEC, probeSeed: 0 }, SPEC.code!, room);
+  const code = codeOverLink(pod.connect(), { uid: 'uid', name: 'mine', spec: SPEC, probeSeed: 0 }, SPEC.code!, {
+    room,
+    folder: NO_FOLDER,
+  });
   const tasks: object[] = [];
   const running = runPod(await http.listen({ host: '127.0.0.1', port: 0 }), (task, weights) => {
     tasks.push({ ...task, id: typeof task.id, weights: numbersOf(weights) });
@@ -57,9 +60,13 @@ export async function converse() {
   });
   try {
     const slot = { index: 1, of: 2 };
-    const results = [await code.start(slot), await code.train(vector(5, 6), 1, slot)];
-    const evaluation = await code.evaluate(vector(7, 8), 1);
-    return { tasks, results: results.map((one) => ({ ...one, tensors: numbersOf(one.tensors) })), evaluation };
+    const results = [await code.start(slot), await code.train(streamOf({ tensors: vector(5, 6) }), 1, slot)];
+    const evaluation = await code.evaluate(streamOf({ tensors: vector(7, 8) }), 1);
+    const read = results.map(async ({ weights, ...rest }) => ({
+      ...rest,
+      tensors: numbersOf(await tensorsIn(weights!)),
+    }));
+    return { tasks, results: await Promise.all(read), evaluation };
   } finally {
     await running.kill();
     pod.close();

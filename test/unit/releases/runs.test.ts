@@ -4,6 +4,7 @@ import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
 import { ModelSpec } from '../../../src/api/index.ts';
 import type { CodeDescription } from '../../../src/client/pull/describe-version.ts';
+import { wholeContent } from '../../../src/client/pull/folder.ts';
 import { formatFiles } from '../../../src/client/pull/formats.ts';
 import { readNotes } from '../../../src/client/results/check-files.ts';
 import { decodeManifest } from '../../../src/network/chunks/index.ts';
@@ -20,7 +21,7 @@ describe.each(recordedFolders('runs'))('as in release $release', ({ release }) =
   test('a training pod gets the same seed and tasks, and its results mean the same', async () => {
     const { tasks, ...rest } = await recorded('code-protocol.json');
     const [start, ...others] = tasks;
-    expect(await converse()).toMatchObject({ ...rest, tasks: [{ ...start, commonRounds: true }, ...others] });
+    expect(await converse()).toMatchObject({ ...rest, tasks: [{ ...start, commonRounds: true, maxWeights: 2 ** 31 }, ...others] });
   });
 
   test('a version of code gives the same safetensors, with the digest of its frozen tensors', async () => {
@@ -29,8 +30,8 @@ describe.each(recordedFolders('runs'))('as in release $release', ({ release }) =
     const manifest = decodeManifest(manifestBlock);
     const { description } = manifest as unknown as { readonly description: CodeDescription };
     const model = { name: 'code', spec: ModelSpec.parse({ code: { runtime: 'local' }, data: { partition: 'own' } }) };
-    expect(await formatFiles('safetensors', { manifest, description, version, release, model }, folder)).toEqual([
-      { name: 'model.safetensors', content: await readFile(join(folder, 'model.safetensors')) },
-    ]);
+    const files = await formatFiles('safetensors', { manifest, description, version, release, model }, folder);
+    expect(files.map(({ name }) => name)).toEqual(['model.safetensors']);
+    expect(await wholeContent(files[0]!.content)).toEqual(await readFile(join(folder, 'model.safetensors')));
   });
 });

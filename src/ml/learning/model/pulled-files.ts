@@ -1,12 +1,17 @@
 /** Reads the version in a folder of `murmur pull`, for `architecture.from`; see docs/adr/0040. */
 import { z } from 'zod';
-import { MAX_CODE_WEIGHTS } from '../../../api/index.ts';
-import { elementsOf, fromLittleEndian, MalformedError } from '../../../lib/codec/index.ts';
 import {
-  assemble,
+  elementsOf,
+  fromLittleEndian,
+  MalformedError,
+  type TensorStream,
+  tensorsIn,
+} from '../../../lib/codec/index.ts';
+import {
   decodeManifest,
   type Manifest,
   manifestCid,
+  streamOfVersion,
   WrongBytesError,
 } from '../../../network/chunks/index.ts';
 import { DataError, ModelError, safe } from '../../data/index.ts';
@@ -33,31 +38,32 @@ export function weightFilesOf(manifest: Manifest): { readonly names: readonly st
  * @param maxWeights the most that the Model can have
  * @throws DataError, ModelError
  */
-export function pulledByManifest(block: Uint8Array, read: ReadFile, maxWeights: number): Promise<PulledModel> {
-  return readVersion(block, read, maxWeights, restorable);
+export async function pulledByManifest(block: Uint8Array, read: ReadFile, maxWeights: number): Promise<PulledModel> {
+  const { stream, ...version } = openVersion(block, read, restorable, maxWeights);
+  return { ...version, tensors: await tensorsIn(stream) };
 }
 
-/** The same for a Model with `code`. @throws DataError, ModelError */
-export async function codeByManifest(block: Uint8Array, read: ReadFile): Promise<CodeVersion> {
-  const { tensors, description } = await readVersion(block, read, MAX_CODE_WEIGHTS, (given) => {
+/** The same for a Model with `code`, whose files are read later. @throws ModelError */
+export function codeByManifest(block: Uint8Array, read: ReadFile): CodeVersion {
+  const { stream, description } = openVersion(block, read, (given) => {
     const { data } = codeDescription.safeParse(given);
     if (data !== undefined) return data.code;
     throw new ModelError(
       'architecture.from names a version that no code has trained. Create a new Model without code.',
     );
   });
-  return { tensors, frozen: description.frozen };
+  return { stream, frozen: description.frozen };
 }
 
 const codeDescription = z.object({ code: z.object({ frozen: z.string().optional() }) });
 
 /** @param describe checks the description, before any weights are read */
-async function readVersion<Description>(
+function openVersion<Description>(
   block: Uint8Array,
   read: ReadFile,
-  maxWeights: number,
   describe: (given: Readonly<Record<string, unknown>>) => Description,
-): Promise<Omit<PulledModel, 'description'> & { readonly description: Description }> {
+  maxWeights = Number.POSITIVE_INFINITY,
+): Pick<PulledModel, 'version' | 'base'> & { readonly description: Description; readonly stream: TensorStream } {
   try {
     const manifest = decodeManifest(block);
     if (manifest.v === 1) {
@@ -69,22 +75,34 @@ async function readVersion<Description>(
     const description = describe(manifest.description);
     if (manifest.bytes > maxWeights * Float32Array.BYTES_PER_ELEMENT)
       throw new MalformedError('a version', `it has more than ${maxWeights} weights`);
-    const { names, bytes } = weightFilesOf(manifest);
-    // Chunks are asked for in their order, so only one file at a time is in memory.
-    let file: Uint8Array | undefined;
-    const tensors = await assemble(manifest, async (_, index) => {
-      const at = index * manifest.chunkBytes;
-      if (at % bytes === 0) file = await read(names[at / bytes] as string, bytes);
-      return file?.subarray(at % bytes, (at % bytes) + manifest.chunkBytes);
-    });
-    return { version: manifestCid(block).toString(), description, tensors, base: manifest.base?.toString() };
+    const stream = streamOfFiles(manifest, read);
+    return { version: manifestCid(block).toString(), description, stream, base: manifest.base?.toString() };
   } catch (error) {
-    if (!(error instanceof WrongBytesError)) throw unreadable(error);
-    throw new DataError(
-      'DataDigestMismatch',
-      safe`The files group1-*.bin of architecture.from are not those that its ${MANIFEST_FILE} lists. Copy the pulled folder again.`,
-    );
+    throw unreadable(error);
   }
+}
+
+function streamOfFiles(manifest: Manifest, read: ReadFile): TensorStream {
+  const { names, bytes } = weightFilesOf(manifest);
+  // Chunks are asked for in their order, so only one file at a time is in memory.
+  let file: Uint8Array | undefined;
+  const { shapes, pieces } = streamOfVersion(manifest, async (_, index) => {
+    const at = index * manifest.chunkBytes;
+    if (at % bytes === 0) file = await read(names[at / bytes] as string, bytes);
+    return file?.subarray(at % bytes, (at % bytes) + manifest.chunkBytes);
+  });
+  async function* checked(): AsyncIterable<Uint8Array> {
+    try {
+      yield* pieces();
+    } catch (error) {
+      if (!(error instanceof WrongBytesError)) throw error;
+      throw new DataError(
+        'DataDigestMismatch',
+        safe`The files group1-*.bin of architecture.from are not those that its ${MANIFEST_FILE} lists. Copy the pulled folder again.`,
+      );
+    }
+  }
+  return { shapes, pieces: checked };
 }
 
 /** The field `murmuration` of a pulled model.json. TensorFlow.js ignores it, and leaves it out when it saves the model again. */

@@ -3,8 +3,9 @@ import path from 'node:path';
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import { z } from 'zod';
 import { errorMessage, oneAtATime } from '../../../lib/base/index.ts';
-import { decodeChecked, encodeInParts } from '../../../lib/codec/index.ts';
-import { type Disk, namesIn, realDisk, removeIfThere, replaceFile } from '../../../lib/disk/index.ts';
+import { bytesOfShapes, decodeChecked, encodeInParts } from '../../../lib/codec/index.ts';
+import { type Disk, namesIn, openStoredFile, realDisk, removeIfThere, replaceFile } from '../../../lib/disk/index.ts';
+import { isStored, type StoredStream, storedStream } from '../code/held-weights.ts';
 import { CheckpointsUnusableError } from '../errors.ts';
 import { unpackFloat32 } from '../exchange/compression.ts';
 import type { LearnerLog, Snapshot } from '../types.ts';
@@ -20,13 +21,18 @@ const MAX_BYTES = 1024 * 1024 * 1024;
 const HASHED_AT_ONCE = 16 * 1024 * 1024;
 const NAME = /^checkpoint-([0-9]{12})$/;
 
-const checkpointSchema = z.strictObject({
-  v: z.literal(1),
-  age: z.int().min(0),
-  tensors: z.array(
-    z.strictObject({ name: z.string(), shape: z.array(z.int().min(0)), data: z.instanceof(Uint8Array) }),
-  ),
-});
+const tensorShape = z.strictObject({ name: z.string(), shape: z.array(z.int().min(0)).readonly() });
+const checkpointSchema = z.discriminatedUnion('v', [
+  z.strictObject({
+    v: z.literal(1),
+    age: z.int().min(0),
+    tensors: z.array(tensorShape.extend({ data: z.instanceof(Uint8Array) })),
+  }),
+  z.strictObject({ v: z.literal(2), age: z.int().min(0), tensors: z.array(tensorShape), sha256: z.string() }),
+]);
+type Checkpoint = z.output<typeof checkpointSchema>;
+
+const weightsBeside = (file: string): string => `${file}.weights`;
 
 export interface CheckpointOptions {
   readonly fs?: Disk;
@@ -41,7 +47,8 @@ export interface CheckpointOptions {
  * Guarantees: after `save` has resolved, the snapshot survives a crash of the process or the machine. A complete earlier
  * checkpoint exists at any time. `load` returns only what was saved.
  * Requires: only one store uses the directory at a time, and renaming within it is atomic (POSIX).
- * Format: a file is the sha-256 of its DAG-CBOR body, followed by the body. File names are numbered.
+ * Format: a file is the sha-256 of its DAG-CBOR body, followed by the body. File names are numbered. Format 2 is for code: it has only
+ * the digest of the numbers, which are in a file beside it.
  */
 export class CheckpointStore {
   readonly #directory: string;
@@ -82,7 +89,7 @@ export class CheckpointStore {
     for (const number of numbers.toReversed()) {
       const file = this.#file(number);
       try {
-        const snapshot = await read(await this.#bytes(file));
+        const snapshot = await read(await this.#bytes(file), weightsBeside(file));
         // Frees the content of the file, and what was decoded from it.
         collectGarbage(memoryOf(snapshot)[0]?.byteLength ?? 0);
         return snapshot;
@@ -102,15 +109,13 @@ export class CheckpointStore {
   async #save(snapshot: Snapshot): Promise<void> {
     const numbers = await this.#numbers();
     const file = this.#file((numbers.at(-1) ?? 0) + 1);
-    const body = encodeInParts({
-      v: 1,
-      age: snapshot.age,
-      tensors: snapshot.tensors.map(({ name, shape, data }) => ({
-        name,
-        shape: [...shape],
-        data: new Uint8Array(data.buffer as ArrayBuffer, data.byteOffset, data.byteLength),
-      })),
-    } satisfies z.output<typeof checkpointSchema>);
+    const { stream } = snapshot;
+    if (isStored(stream)) {
+      const pieces = () => stream.pieces()[Symbol.asyncIterator]();
+      const content = { bytes: bytesOfShapes(stream.shapes), [Symbol.asyncIterator]: pieces };
+      await replaceFile(this.#fs, weightsBeside(file), content);
+    }
+    const body = encodeInParts(checkpointOf(snapshot));
     await replaceFile(this.#fs, file, [await digestOf(body), ...body]);
     await this.#prune(numbers);
   }
@@ -121,9 +126,11 @@ export class CheckpointStore {
     for (const number of numbers) {
       if (kept.includes(number)) continue;
       const file = this.#file(number);
-      await removeIfThere(this.#fs, file).catch((error: unknown) =>
-        this.#log('warn', 'an old checkpoint cannot be removed', { file, why: errorMessage(error) }),
-      );
+      await removeIfThere(this.#fs, weightsBeside(file))
+        .then(() => removeIfThere(this.#fs, file))
+        .catch((error: unknown) =>
+          this.#log('warn', 'an old checkpoint cannot be removed', { file, why: errorMessage(error) }),
+        );
     }
   }
 
@@ -146,12 +153,35 @@ export class CheckpointStore {
   }
 }
 
-async function read(bytes: Uint8Array): Promise<Snapshot> {
+function checkpointOf({ age, tensors, stream }: Snapshot): Checkpoint {
+  if (isStored(stream))
+    return { v: 2, age, tensors: stream.shapes.map(({ name, shape }) => ({ name, shape })), sha256: stream.digest };
+  const withBytes = tensors.map(({ name, shape, data }) => ({
+    name,
+    shape,
+    data: new Uint8Array(data.buffer as ArrayBuffer, data.byteOffset, data.byteLength),
+  }));
+  return { v: 1, age, tensors: withBytes };
+}
+
+async function checked(stream: StoredStream): Promise<StoredStream> {
+  const hash = createHash('sha256');
+  for await (const piece of stream.pieces()) hash.update(piece);
+  if (hash.digest('hex') !== stream.digest) throw new Error('its weights are incomplete or were changed');
+  return stream;
+}
+
+async function read(bytes: Uint8Array, weightsFile: string): Promise<Snapshot> {
   const body = bytes.subarray(DIGEST_BYTES);
   const isWhole =
     bytes.length > DIGEST_BYTES && Buffer.compare(bytes.subarray(0, DIGEST_BYTES), await digestOf([body])) === 0;
   if (!isWhole) throw new Error('its digest does not match: it is incomplete or was changed');
-  const { age, tensors } = decodeChecked(body, checkpointSchema, { what: 'a checkpoint', maxBytes: MAX_BYTES });
+  const checkpoint = decodeChecked(body, checkpointSchema, { what: 'a checkpoint', maxBytes: MAX_BYTES });
+  if (checkpoint.v === 2) {
+    const stream = storedStream(checkpoint.tensors, checkpoint.sha256, () => openStoredFile(weightsFile));
+    return { age: checkpoint.age, tensors: [], stream: await checked(stream) };
+  }
+  const { age, tensors } = checkpoint;
   // In one array, which can be moved to the training worker and used there as it is.
   const flat = new Float32Array(tensors.reduce((sum, { data }) => sum + Math.ceil(data.length / 4), 0));
   let at = 0;

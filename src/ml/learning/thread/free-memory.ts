@@ -15,15 +15,10 @@ export function collectGarbage(weightBytes = LARGE_BYTES): void {
 
 /** Frees the memory of a snapshot at once. Its weights are empty afterwards. */
 export function freeSnapshot(snapshot: Snapshot): void {
-  freeMemoryOf(snapshot);
-}
-
-/** The same for a snapshot or a message. Other values stay as they are. */
-export function freeMemoryOf(value: unknown): void {
-  for (const memory of memoryOf(value)) memory.transfer(0);
+  for (const memory of memoryOf(snapshot)) memory.transfer(0);
 }
 
 /** Frees the weights of a restored version once a learner has copied them. Whatever still refers to the version keeps only its description. */
-export function freeStart(start: LearnerInit['start' | 'codeStart']): void {
+export function freeStart(start: LearnerInit['start']): void {
   if (start !== undefined && 'tensors' in start) freeSnapshot({ age: 0, tensors: start.tensors });
 }

@@ -1,10 +1,10 @@
 import { toError, untilAborted } from '../../../lib/base/index.ts';
 import { batched, fromWire } from '../../../lib/threads/index.ts';
 import { ModelError } from '../../data/index.ts';
+import { createCodeLearner } from '../code/code-learner.ts';
 import { LearnerMovedError, LearnerStoppedError } from '../errors.ts';
 import { LEARNING_ERRORS } from '../thread-errors.ts';
 import type { LearnerFacts, LearnerInit, TrainingBackend } from '../types.ts';
-import { type ServedCode, serveCode } from './code/remote-code.ts';
 import type { Client } from './core/operation.ts';
 import { servePipeline } from './lora/remote-pipeline.ts';
 import {
@@ -37,14 +37,12 @@ const PATIENCE_TOKENS = 256;
  */
 export interface Learner extends LearnerFacts, Client<Operations> {
   /**
-   * While this number stays the same, so do the weights, and they need not be saved or evaluated again. No two learners share one.
+   * While this stays the same, so do the weights, and they need not be saved or evaluated again. No two learners share one.
    * Undefined once calls are refused, so that the next call is made and shows why.
    */
-  readonly revision?: number | undefined;
+  readonly revision?: number | object | undefined;
   /** Resolves when data and model are loaded; rejects with DataError or ModelError. */
   ready(): Promise<void>;
-  /** With `code`: resolves when the round of `beginRound` is over. */
-  untilTrained?(): Promise<void>;
   close(): Promise<void>;
 }
 
@@ -56,6 +54,7 @@ let nextRevision = 0;
  * @param threads small models with the same one share workers
  */
 export function createLearner(init: LearnerInit, threads = new TrainingThreads()): Learner {
+  if (init.code !== undefined) return createCodeLearner(init.code, init);
   const client = new WorkerClient(init, threads);
   const methods = Object.keys(OPERATIONS).map((operation) => [
     operation,
@@ -75,7 +74,6 @@ class WorkerClient implements Omit<Learner, keyof Operations>, Tenant {
   input: Learner['input'];
   audit: Learner['audit'];
   split: Learner['split'];
-  code: Learner['code'];
   /** Not all of it, which would keep the data files in memory. */
   readonly #init: Pick<LearnerInit, 'model' | 'log' | 'spent' | 'onProgress'>;
   readonly #threads: TrainingThreads;
@@ -89,7 +87,6 @@ class WorkerClient implements Omit<Learner, keyof Operations>, Tenant {
     queueMicrotask,
   );
   readonly #hasTakenThread = Promise.withResolvers<void>();
-  readonly #servedCode: ServedCode | undefined;
   #thread: TrainingThread | undefined;
   #left: Promise<void> | undefined;
   #mustMove = false;
@@ -98,37 +95,24 @@ class WorkerClient implements Omit<Learner, keyof Operations>, Tenant {
   #activity = 'started';
 
   constructor(init: LearnerInit, threads: TrainingThreads) {
-    const {
-      log,
-      spent,
-      onProgress,
-      deadlineMilliseconds,
-      startStallMilliseconds,
-      embeddings,
-      pipeline,
-      code,
-      ...rest
-    } = init;
+    const { log, spent, onProgress, deadlineMilliseconds, startStallMilliseconds, embeddings, pipeline, ...rest } =
+      init;
     const { model } = init;
     this.name = model.name;
     this.#init = { model, log, spent, onProgress };
     this.#threads = threads;
     this.#isBusyAfter = loadMeter(threads.clock);
-    const ofModel = model.spec.architecture.pretrained === undefined ? 1 : PRETRAINED_PATIENCE;
-    // A training pod may be pending for any time, and its tasks have deadlines of their own.
-    const patience = code === undefined ? ofModel : Number.POSITIVE_INFINITY;
+    const patience = model.spec.architecture.pretrained === undefined ? 1 : PRETRAINED_PATIENCE;
     const tokens = model.spec.architecture.pretrained?.lora?.maxLength ?? 0;
     this.#limits = {
       callMs: deadlineMilliseconds ?? DEFAULT_DEADLINE_MS * patience * Math.max(1, tokens / PATIENCE_TOKENS),
       startMs: startStallMilliseconds ?? START_STALL_MS * patience,
     };
     const { signal } = this.#stopped;
-    this.#servedCode = code && serveCode(code);
     const options = {
       ...rest,
       ...(embeddings && { keeperPort: serveKeeper(embeddings, (error) => this.#end(toError(error))) }),
       ...(pipeline && { pipelinePort: servePipeline(pipeline) }),
-      ...(this.#servedCode && { codePort: this.#servedCode.port }),
       ...(init.audit && model.spec.learning.audit && { sharers: joinStateBudget(signal) }),
     };
     this.#started = untilAborted(this.#place(options, threads.mayShare(init)), signal);
@@ -141,10 +125,6 @@ class WorkerClient implements Omit<Learner, keyof Operations>, Tenant {
 
   async ready(): Promise<void> {
     await this.#started;
-  }
-
-  async untilTrained(): Promise<void> {
-    if (this.#servedCode !== undefined) await untilAborted(this.#servedCode.untilTrained(), this.#stopped.signal);
   }
 
   async close(): Promise<void> {
@@ -204,9 +184,7 @@ class WorkerClient implements Omit<Learner, keyof Operations>, Tenant {
   async #start(thread: TrainingThread, options: WorkerOptions): Promise<void> {
     this.#thread = thread;
     thread.join(this);
-    const ports = [options.keeperPort, options.pipelinePort?.port, options.codePort?.port].filter(
-      (port) => port !== undefined,
-    );
+    const ports = [options.keeperPort, options.pipelinePort?.port].filter((port) => port !== undefined);
     try {
       const facts = await thread.call<Started>(
         { kind: 'start', learner: this.id, options },

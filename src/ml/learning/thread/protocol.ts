@@ -31,8 +31,6 @@ export type WorkerOptions = Omit<
 > & {
   /** Leads to `LearnerInit.pipeline`. */
   readonly pipelinePort?: BlockingPort;
-  /** Leads to `LearnerInit.code`. */
-  readonly codePort?: BlockingPort;
   /** Leads to `LearnerInit.embeddings`. */
   readonly keeperPort?: MessagePort;
   /** See joinStateBudget. */

@@ -35,9 +35,7 @@ export class TrainingThreads {
   }
 
   /** What is known before the data are read. The worker checks the rest. */
-  mayShare({ model, limits, data, ownData, resume, code }: LearnerInit): boolean {
-    // Its thread is blocked while the code computes.
-    if (code !== undefined) return false;
+  mayShare({ model, limits, data, ownData, resume }: LearnerInit): boolean {
     const { architecture, learning } = model.spec;
     // The fault of another model must cost no stake and no privacy budget. `limits` mark the job of a stranger.
     if ((architecture.pretrained ?? learning.audit ?? learning.privacy ?? limits) !== undefined) return false;

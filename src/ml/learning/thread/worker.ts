@@ -5,11 +5,9 @@ import { notify, serve, toWire } from '../../../lib/threads/index.ts';
 import type { DataProgress, OnDataProgress } from '../../data/index.ts';
 import { type Backend, loadBackend } from '../runtime/tensorflow/backend.ts';
 import type { LearnerLog } from '../types.ts';
-import { type CodeEngine, createCodeEngine } from './code/code-engine.ts';
-import { type CallCode, remoteCode } from './code/remote-code.ts';
 import { cpuSeconds } from './cpu-time.ts';
 import type { Engine } from './engine.ts';
-import { collectGarbage, freeMemoryOf, freeStart } from './free-memory.ts';
+import { collectGarbage, freeStart } from './free-memory.ts';
 import {
   type Answer,
   type Command,
@@ -27,10 +25,7 @@ import { trainingBackend } from './training-backend.ts';
 
 const PROGRESS_MS = 1000;
 
-/** Code holds nothing here that would have to be disposed of. */
-type Running = CodeEngine & Partial<Pick<Engine, 'dispose'>>;
-
-const engines = new Map<number, Running>();
+const engines = new Map<number, Engine>();
 let backend: Promise<Backend> | undefined;
 // Nothing may run during a start, which switches the backend of TensorFlow.js for a while.
 const inTurn = oneAtATime();
@@ -41,15 +36,13 @@ serve(
 
 async function handle(command: Command): Promise<Started | Answer[]> {
   if (command.kind === 'start') return start(command.learner, command.options);
-  if (command.kind === 'run')
-    return command.requests.map((one) => answer(engines.get(command.learner) as Running, one));
-  engines.get(command.learner)?.dispose?.();
+  if (command.kind === 'run') return command.requests.map((one) => answer(engines.get(command.learner) as Engine, one));
+  engines.get(command.learner)?.dispose();
   if (engines.delete(command.learner)) collectGarbage();
   return undefined;
 }
 
 async function start(learner: number, init: WorkerOptions): Promise<Started> {
-  if (init.codePort !== undefined) return startCode(learner, remoteCode(init.codePort), init);
   const { createEngine } = await import('./engine.ts');
   const { name: model, spec } = init.model;
   const log: LearnerLog = (...entry) => notify<Notice>({ learner, log: entry });
@@ -93,15 +86,7 @@ async function start(learner: number, init: WorkerOptions): Promise<Started> {
   return { backend: engine.backend, maxMessageBytes, input, misfits, audit, split, maxStateBytes };
 }
 
-function startCode(learner: number, call: CallCode, init: WorkerOptions): Started {
-  const engine = createCodeEngine(call, init);
-  freeMemoryOf(init.resume);
-  engines.set(learner, engine);
-  const { backend, maxMessageBytes, input, audit, maxStateBytes, code } = engine;
-  return { backend, maxMessageBytes, input, audit, maxStateBytes, code };
-}
-
-function answer(engine: Running, request: Request): Answer {
+function answer(engine: Engine, request: Request): Answer {
   const before = cpuSeconds();
   try {
     return { result: perform(engine, request), cpuSeconds: cpuSeconds() - before };
@@ -109,14 +94,8 @@ function answer(engine: Running, request: Request): Answer {
     exitIfTrapped(error, engines.size - 1);
     return { error: toWire(error), cpuSeconds: cpuSeconds() - before };
   } finally {
-    if (engine.code === undefined) collectGarbage(engine.maxMessageBytes);
-    else freeAfterCode(request);
+    collectGarbage(engine.maxMessageBytes);
   }
-}
-
-function freeAfterCode(request: Request): void {
-  // The request is still in use, so the collector would keep its weights until the next call has brought its own.
-  if (OPERATIONS[request.operation].movesFirstArgument) freeMemoryOf(request.arguments[0]);
 }
 
 /** A trap of WebAssembly may have damaged the tensors of other models. In a worker, `exit` ends only the thread. */
@@ -125,7 +104,7 @@ function exitIfTrapped(error: unknown, others = engines.size): void {
     if (one.name === 'RuntimeError') process.exit(1);
 }
 
-function perform(engine: Running, request: Request): unknown {
+function perform(engine: Engine, request: Request): unknown {
   const started = performance.now();
   const result = Reflect.apply(engine[request.operation], engine, request.arguments);
   return OPERATIONS[request.operation].isTimed ? { ...result, milliseconds: performance.now() - started } : result;

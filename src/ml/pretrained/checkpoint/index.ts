@@ -7,6 +7,6 @@ export {
   parseSafetensorsHeader,
   readSafetensorsHeader,
   type SafetensorsEntry,
-  safetensorsParts,
+  streamSafetensors,
 } from './safetensors.ts';
 export type { Tokenizer } from './tokenizer.ts';

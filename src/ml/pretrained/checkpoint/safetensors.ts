@@ -1,7 +1,14 @@
 import { basename } from 'node:path';
 import { z } from 'zod';
 import { isRecord } from '../../../lib/base/index.ts';
-import { littleEndian, type NamedTensor } from '../../../lib/codec/index.ts';
+import {
+  bytesOfShapes,
+  littleEndian,
+  type NamedTensor,
+  type TensorShape,
+  type TensorStream,
+} from '../../../lib/codec/index.ts';
+import type { SizedStream } from '../../../lib/disk/index.ts';
 import { openStoredFile } from '../../../lib/disk/index.ts';
 import { elementsOf } from '../../graph/index.ts';
 import { malformed } from '../errors.ts';
@@ -86,18 +93,30 @@ export function encodeSafetensors(
   tensors: readonly NamedTensor[],
   metadata: Readonly<Record<string, string>> = {},
 ): Uint8Array {
-  return Buffer.concat(safetensorsParts(tensors, metadata));
+  return Buffer.concat([headerOf(tensors, metadata), ...tensors.map(({ data }) => littleEndian(data))]);
 }
 
-/** The same in parts, which share the memory of the tensors. */
-export function safetensorsParts(
-  tensors: readonly NamedTensor[],
+/** The same as a stream, which can be read as often as that of the tensors. */
+export function streamSafetensors(
+  { shapes, pieces }: TensorStream,
   metadata: Readonly<Record<string, string>> = {},
-): readonly Uint8Array[] {
+): SizedStream {
+  const header = headerOf(shapes, metadata);
+  return {
+    bytes: header.length + bytesOfShapes(shapes),
+    async *[Symbol.asyncIterator]() {
+      yield header;
+      yield* pieces();
+    },
+  };
+}
+
+function headerOf(shapes: readonly TensorShape[], metadata: Readonly<Record<string, string>>): Uint8Array {
   let end = 0;
-  const entries = tensors.map(({ name, shape, data }) => {
-    end += data.byteLength;
-    return [name, { dtype: 'F32', shape, data_offsets: [end - data.byteLength, end] }] as const;
+  const entries = shapes.map((tensor) => {
+    const from = end;
+    end += bytesOfShapes([tensor]);
+    return [tensor.name, { dtype: 'F32', shape: tensor.shape, data_offsets: [from, end] }] as const;
   });
   const json = Buffer.from(
     JSON.stringify({ __metadata__: { format: 'pt', ...metadata }, ...Object.fromEntries(entries) }),
@@ -106,7 +125,7 @@ export function safetensorsParts(
   const header = Buffer.alloc(LENGTH_BYTES + Math.ceil(json.length / 8) * 8, ' ');
   header.writeBigUInt64LE(BigInt(header.length - LENGTH_BYTES));
   json.copy(header, LENGTH_BYTES);
-  return [header, ...tensors.map(({ data }) => littleEndian(data))];
+  return header;
 }
 
 function parseObject(text: string): Readonly<Record<string, unknown>> | undefined {

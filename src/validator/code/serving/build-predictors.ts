@@ -1,7 +1,8 @@
 /** Connects the served versions of Models with `code` to their serving pods. See ADR 158. */
 import { predictorIdOf, serves } from '../../../api/index.ts';
 import { isRecord, systemClock } from '../../../lib/base/index.ts';
-import { safetensorsParts } from '../../../ml/pretrained/index.ts';
+import { streamOf } from '../../../lib/codec/index.ts';
+import { streamSafetensors } from '../../../ml/pretrained/index.ts';
 import type { CodePods } from '../../../ml/serving/index.ts';
 import { type CharterModel, hasData } from '../../../network/membership/index.ts';
 import type { ValidatorContext } from '../../context/context.ts';
@@ -63,7 +64,7 @@ export function buildPredictors({ charter, roster, metrics, events, tasks, store
       };
       return { pod, upload: model.code?.predictors?.find((one) => one.id === id)?.upload, settings };
     },
-    async load(uid, { version, manifest, tensors }, signal) {
+    async load(uid, { version, manifest, ...weights }, signal) {
       const model = charter()?.models.find((one) => one.uid === uid);
       const id = manifest.v === 2 ? predictorIdOf(manifest.sha256.data) : '';
       const pod = pods.get(uid)?.get(id);
@@ -75,9 +76,11 @@ export function buildPredictors({ charter, roster, metrics, events, tasks, store
         throw new Error('other code has trained it, and that runs only once you roll back to it, or promote it');
       const frozen = isRecord(manifest.description.code) ? manifest.description.code.frozen : undefined;
       const fields = { frozen, hasRows: roster.trainersOf(uid).self() !== undefined };
-      await pod.load(version.cid, { fields, body: safetensorsParts(tensors) }, signal).catch((error: unknown) => {
-        throw signal.aborted && !pod.hasJoined ? new Error('its serving pod has not joined') : error;
-      });
+      await pod
+        .load(version.cid, { fields, body: streamSafetensors(streamOf(weights)) }, signal)
+        .catch((error: unknown) => {
+          throw signal.aborted && !pod.hasJoined ? new Error('its serving pod has not joined') : error;
+        });
       return {
         servable: { version, compute: (inputs, left) => pod.compute(version.cid, inputs, left) },
         isLoaded: () => pod.has(version.cid),

@@ -4,6 +4,7 @@ import type { FastifyInstance, FastifyRequest } from 'fastify';
 import { jsonIfValid } from '../../../lib/codec/index.ts';
 import { refuse } from '../../json-server.ts';
 import { NO_SESSION, SESSION } from '../messages.ts';
+import { sendStream } from '../weights-body.ts';
 import { type ServingPod, servingResult } from './serving-pod.ts';
 
 /** For the outputs of one batch. */
@@ -56,8 +57,16 @@ export function serveServingPods(
     if (!sessions.has(session)) socket.once('close', () => pod.lose(session));
     watched.set(socket, sessions.add(session));
     const task = await pod.next(session, result, bytes.subarray(end));
-    return task === undefined
-      ? reply.code(204).send()
-      : reply.type('application/octet-stream').send(framed(task.fields, task.body));
+    if (task === undefined) return reply.code(204).send();
+    const { fields, body: sent } = task;
+    if (!('bytes' in sent)) return reply.type('application/octet-stream').send(framed(fields, sent));
+    const head = framed(fields, []);
+    return sendStream(reply, {
+      bytes: head.length + sent.bytes,
+      async *[Symbol.asyncIterator]() {
+        yield head;
+        yield* sent;
+      },
+    });
   });
 }

@@ -1,6 +1,8 @@
 /** The processes that run one predictor for this validator. They ask for tasks, and get the waiting requests in batches. */
+
 import { z } from 'zod';
 import { type Clock, untilAborted } from '../../../lib/base/index.ts';
+import type { SizedStream } from '../../../lib/disk/index.ts';
 import { BadInputError } from '../../../ml/data/index.ts';
 import { InferenceUnavailableError } from '../../../ml/inference/index.ts';
 import {
@@ -38,7 +40,7 @@ type Result = z.output<typeof servingResult>;
 
 export interface ServingTask {
   readonly fields: object;
-  readonly body: readonly Uint8Array[];
+  readonly body: readonly Uint8Array[] | SizedStream;
 }
 
 interface Load {

@@ -1,5 +1,4 @@
 import path from 'node:path';
-import type { NamedTensor } from '../../../lib/codec/index.ts';
 import { generateIdentity } from '../../../network/membership/index.ts';
 import { identityKeys } from '../../learn/loops/common-rounds/identity-keys.ts';
 import type { Fleet } from '../../learn/loops/common-rounds/settings.ts';
@@ -20,8 +19,7 @@ export interface SimulationOptions {
   readonly onRound: (name: string, round: number, rounds: number | undefined, figures: Figures) => void;
 }
 
-export interface Simulated extends Omit<SiteEnd, 'report' | 'tensors'> {
-  readonly tensors: readonly NamedTensor[];
+export interface Simulated extends Omit<SiteEnd, 'report'> {
   readonly sites: readonly (Pick<SiteEnd, 'report'> & { readonly name: string; readonly files: SiteFiles })[];
 }
 
@@ -60,7 +58,8 @@ export async function simulate(options: SimulationOptions, signal: AbortSignal):
       running.map(async ({ name, site, result }) => ({ ...(await result), name, files: site.files })),
     );
     if (first === undefined) throw new RangeError('A simulation needs a site.');
-    return { ...first, tensors: await first.tensors(), sites: [first, ...others] };
+    for (const { weights } of others) weights[Symbol.dispose]();
+    return { ...first, sites: [first, ...others] };
   } finally {
     ended.abort();
     await Promise.all(running.flatMap(({ work }) => work));

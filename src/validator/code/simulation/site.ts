@@ -4,18 +4,23 @@ import path from 'node:path';
 import { setTimeout as wait } from 'node:timers/promises';
 import type { ModelCode, SiteReport } from '../../../api/index.ts';
 import { aborted, errorMessage } from '../../../lib/base/index.ts';
-import type { NamedTensor } from '../../../lib/codec/index.ts';
 import { type Disk, realDisk } from '../../../lib/disk/index.ts';
 import type { PartitionSlot } from '../../../ml/data/index.ts';
-import { CodeFailedError, CodeGoneError, createLearner, type Learner } from '../../../ml/learning/index.ts';
+import {
+  CodeFailedError,
+  CodeGoneError,
+  createLearner,
+  type HeldWeights,
+  holdWeights,
+  isStored,
+  type Learner,
+} from '../../../ml/learning/index.ts';
 import type { TrainingModel } from '../../../network/membership/index.ts';
 import type { Certified } from '../../learn/loops/common-rounds/certified.ts';
 import { CommonLoop, type CommonLoopOptions } from '../../learn/loops/common-rounds/common-loop.ts';
 import { NO_HISTORY, type RoundHistory, withState } from '../../learn/loops/common-rounds/history/round-history.ts';
 import type { State } from '../../learn/loops/common-rounds/rules/state.ts';
 import type { CommonRounds } from '../../learn/loops/common-rounds/types.ts';
-import { partOf } from '../../learn/loops/common-rounds/weights/store.ts';
-import { tensorsOf } from '../../learn/loops/common-rounds/weights/tensors.ts';
 import { codeDescriptionOf, runOfLearner, withAdopted } from '../../learn/run/training-run.ts';
 import { codeOverLink } from '../code-over-link.ts';
 import { type LocalPod, openLocalPod, roomOfMachine } from '../local-pod.ts';
@@ -55,8 +60,8 @@ export interface SiteEnd {
   readonly history: RoundHistory;
   /** As in the manifest of a version. */
   readonly description: { readonly code: object };
-  /** Those of the best round. */
-  readonly tensors: () => Promise<readonly NamedTensor[]>;
+  /** Those of the best round. The caller disposes of them. */
+  readonly weights: HeldWeights;
 }
 
 export class SimulatedSite {
@@ -98,10 +103,16 @@ export class SimulatedSite {
   }
 
   async #learn(signal: AbortSignal, onEnd: (end: SiteEnd) => void): Promise<void> {
-    const { name, model, slot } = this.#options;
+    const { name, model, slot, folder } = this.#options;
     const link = (await this.local).pod.connect();
     const site = { name, record: this.#record, monotonic, takeSteps: async () => this.#takeSteps() };
-    const code = codeOverLink(link, model, model.spec.code, roomOfMachine(model.spec), site);
+    const code = codeOverLink(
+      link,
+      model,
+      model.spec.code,
+      { room: roomOfMachine(model.spec), folder: path.join(folder, 'incoming') },
+      site,
+    );
     const learner = createLearner({ model, partition: slot, data: new Uint8Array(), code, log: () => undefined });
     const ended = new AbortController();
     const end = AbortSignal.any([signal, ended.signal]);
@@ -166,13 +177,10 @@ export class SimulatedSite {
     if (best === undefined || common === undefined || found === undefined)
       throw new CodeFailedError('The run has ended without a trained round. Check that the loop has rows and steps.');
     this.#record.ended(best.digest, found);
-    const tensors = async (): Promise<readonly NamedTensor[]> => {
-      using file = common.open(best.digest);
-      if (file === undefined) throw new RangeError('The best weights are not stored.');
-      return tensorsOf(partOf(file, 0, file.bytes), common.shapes);
-    };
+    const weights = await common.lend(best, async ({ stream }) => (isStored(stream) ? holdWeights(stream) : undefined));
+    if (weights === undefined) throw new RangeError('The best weights are not stored.');
     const description = codeDescriptionOf(learner.code);
-    return { report: this.#record.report, status: common.status, history: this.#history, description, tensors };
+    return { report: this.#record.report, status: common.status, history: this.#history, description, weights };
   }
 
   #takeSteps(): number {

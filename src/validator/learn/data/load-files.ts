@@ -64,10 +64,13 @@ export async function loadFilesOfCode(
 ): Promise<LoadedData> {
   const data = new Uint8Array();
   if (from === undefined) return { data };
-  await using fetcher = dataFetcher(options);
+  await using opened = new AsyncDisposableStack();
+  const fetcher = opened.use(dataFetcher(options));
   const claim = from.claim && path.join(options.mounts, 'claim', from.claim.claimName);
   const codeStart = await loadCodeStart(from, { ...fetcher, signal, claim });
-  return { data, codeStart, release: async () => freeStart(codeStart) };
+  // The learner reads the weights.
+  const kept = opened.move();
+  return { data, codeStart, release: () => kept.disposeAsync() };
 }
 
 /** Notices when the shared data of a model change. */

@@ -2,17 +2,11 @@ import type { Logger } from 'pino';
 import { REASONS } from '../../../api/index.ts';
 import { errorMessage } from '../../../lib/base/index.ts';
 import { isVolumeFull } from '../../../lib/disk/index.ts';
-import {
-  type CheckpointStore,
-  type CheckpointsUnusableError,
-  freeSnapshot,
-  type Learner,
-  type Snapshot,
-} from '../../../ml/learning/index.ts';
+import type { CheckpointStore, CheckpointsUnusableError, Learner, Snapshot } from '../../../ml/learning/index.ts';
 import type { TrainingModel } from '../../../network/membership/index.ts';
 import type { ValidatorMetrics } from '../../context/metrics.ts';
 import type { Problems } from '../../problems.ts';
-import { withOneCopy } from './one-copy.ts';
+import { withSnapshot } from './with-snapshot.ts';
 
 export interface CheckpointSaverOptions {
   readonly store: Pick<CheckpointStore, 'save' | 'load'>;
@@ -57,7 +51,7 @@ export class CheckpointSaver {
 
   /** Returns whether the checkpoint was saved. Rejects only when the learner has stopped. */
   save(learner: Learner): Promise<boolean> {
-    return withOneCopy(learner, () => this.#save(learner));
+    return withSnapshot(learner, (snapshot) => this.#save(snapshot));
   }
 
   /**
@@ -81,9 +75,8 @@ export class CheckpointSaver {
     }
   }
 
-  async #save(learner: Learner): Promise<boolean> {
+  async #save(snapshot: Snapshot): Promise<boolean> {
     const { store, before, after, metrics } = this.#options;
-    const snapshot = await learner.snapshot();
     let saved = false;
     try {
       await before?.(snapshot.age);
@@ -96,7 +89,6 @@ export class CheckpointSaver {
       this.#reportFailure(snapshot.age, error);
     }
     metrics.checkpoints.inc({ model: this.#model.name, outcome: saved ? 'saved' : 'failed' });
-    freeSnapshot(snapshot);
     return saved;
   }
 

@@ -21,8 +21,7 @@ export async function skipLostAges(
   log: Pick<Logger, 'info'>,
 ): Promise<Origin> {
   if (age === undefined) return origin;
-  const { tensors } = await learner.snapshot();
-  await learner.load({ age, tensors });
+  await learner.load({ ...(await learner.snapshot()), age });
   log.info({ age }, 'the versions are lost; counting updates from an age above theirs');
   return { ...origin, age };
 }

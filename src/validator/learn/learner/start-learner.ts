@@ -128,8 +128,7 @@ export async function chooseStart(
   } catch (error) {
     if (!(error instanceof ModelError)) throw error;
     // Certified ages only grow: with a lower age, the new weights could not be certified for a long time.
-    const { tensors } = await learner.snapshot();
-    await learner.load({ age, tensors });
+    await learner.load({ ...(await learner.snapshot()), age });
     log.warn(
       { age, why: error.message },
       'the certified version does not fit the changed spec and is not used; keeping the local weights at the certified age',

@@ -1,5 +1,5 @@
 import type { TrainingSpec } from '../../../api/index.ts';
-import type { NamedTensor } from '../../../lib/codec/index.ts';
+import type { Weights } from '../../../lib/codec/index.ts';
 import { ModelError } from '../../../ml/data/index.ts';
 import { convertWeights, describeModel, descriptionOf, type Learner } from '../../../ml/learning/index.ts';
 import type { Manifest } from '../../../network/chunks/index.ts';
@@ -19,14 +19,14 @@ export interface LoadVersionOptions {
  */
 export async function loadVersion(
   learner: Pick<Learner, 'input' | 'load'>,
-  { manifest, tensors }: { readonly manifest: Manifest; readonly tensors: readonly NamedTensor[] },
+  { manifest, tensors, stream }: Weights & { readonly manifest: Manifest },
   { spec, base, age }: LoadVersionOptions,
 ): Promise<void> {
   if (manifest.v === 2 && manifest.base?.toString() !== base)
     throw new ModelError('It was trained on another pretrained model.');
   try {
     // A learner takes over the memory of the weights that it is given.
-    await learner.load({ age, tensors: structuredClone(tensors) });
+    await learner.load({ age, tensors: structuredClone(tensors), stream });
   } catch (error) {
     const from = learner.input && descriptionOf(manifest);
     const isAdapter = spec.architecture.pretrained?.lora !== undefined;

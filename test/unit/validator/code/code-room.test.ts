@@ -62,11 +62,14 @@ describe('the room for the weights of code', () => {
 
   it.each<[string, Link['ask']]>([
     ['names their number', async () => ({ result: { weights: BERT } })],
-    ['sends them all the same', async ({ place }) => ({ result: {}, tensors: place!([], BERT) })],
+    [
+      'sends them all the same',
+      async ({ place }) => Promise.resolve(place!.check([], BERT)).then(() => ({ result: {} })),
+    ],
   ])('refuses too many weights of code that %s', async (_, ask) => {
     const link = { ask, broken: new AbortController().signal, close: () => undefined };
     const model = { uid: 'uid', name: 'bert', spec, probeSeed: 1 };
-    const code = codeOverLink(link, model, spec.code!, roomsOf().of(model));
+    const code = codeOverLink(link, model, spec.code!, { room: roomsOf().of(model), folder: '' });
     await expect(code.start({ index: 0, of: 2 })).rejects.toThrow('Set resources.limits.memory');
   });
 });

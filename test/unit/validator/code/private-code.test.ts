@@ -1,10 +1,14 @@
 import { describe, expect, it } from 'vitest';
 import { TrainingSpec } from '../../../../src/api/index.ts';
+import { streamOf } from '../../../../src/lib/codec/index.ts';
+import { receiveWeights } from '../../../../src/ml/learning/index.ts';
 import { codeOverLink } from '../../../../src/validator/code/code-over-link.ts';
 import type { Result } from '../../../../src/validator/code/messages.ts';
 import type { Task } from '../../../../src/validator/code/training-pod.ts';
 import { StepLease } from '../../../../src/validator/privacy/step-leases.ts';
-import { vector } from './scripted-pod.ts';
+import { NO_FOLDER, vector } from './scripted-pod.ts';
+
+const WEIGHTS = streamOf({ tensors: vector(1) });
 
 const TERMS = { noiseMultiplier: 1.217 / Math.sqrt(48 / 49), countNoise: 7 * 1.217, clip: 1, samplingRate: 0.02 };
 const SLOT = { index: 0, of: 1 };
@@ -24,7 +28,10 @@ function setUp(privacy: Result['privacy'], { code = {}, learning = {}, data = {}
     close: () => broken.abort(new Error('closed')),
     async ask({ fields }: Task) {
       tasks.push(fields);
-      return { result: { privacy, rows: 7, loss: 0.5, metrics: { accuracy: 0.9 } }, tensors: vector(1) };
+      return {
+        result: { privacy, rows: 7, loss: 0.5, metrics: { accuracy: 0.9 } },
+        weights: await receiveWeights(NO_FOLDER, WEIGHTS),
+      };
     },
   };
   const unlimited = { memoryLimit: Number.POSITIVE_INFINITY, volumeSize: Number.POSITIVE_INFINITY };
@@ -38,10 +45,16 @@ function setUp(privacy: Result['privacy'], { code = {}, learning = {}, data = {}
   };
   const takeSteps = (signal: AbortSignal) => lease.next(50, BUDGET, signal);
   const site = { name: 'a', record, monotonic: () => 0, takeSteps };
-  const linked = codeOverLink(link, { uid: 'u', name: 'm', spec, probeSeed: 0 }, spec.code!, room, site);
+  const linked = codeOverLink(
+    link,
+    { uid: 'u', name: 'm', spec, probeSeed: 0 },
+    spec.code!,
+    { room, folder: NO_FOLDER },
+    site,
+  );
   return {
     ...{ linked, link, tasks, recorded },
-    train: () => linked.train(vector(0), 1, SLOT),
+    train: () => linked.train(WEIGHTS, 1, SLOT),
     lease: (from: number, to: number, shown = to) =>
       lease.follow({ terms: '', spent: to, shown, leases: [{ holder: 'a', from, to }] }),
   };
@@ -112,7 +125,7 @@ describe('code of a Model with privacy', () => {
   ])('is asked to evaluate if it declares public rows: %s', async (publicEvaluation, loss, asked) => {
     const { linked, tasks } = setUp({ ...TERMS, publicEvaluation });
     await linked.start(SLOT);
-    expect(await linked.evaluate(vector(0), 0)).toMatchObject({ loss });
+    expect(await linked.evaluate(WEIGHTS, 0)).toMatchObject({ loss });
     expect(tasks.map((task) => task.do)).toEqual(asked);
   });
 

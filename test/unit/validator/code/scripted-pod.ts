@@ -1,11 +1,15 @@
 import { randomBytes } from 'node:crypto';
+import { tmpdir } from 'node:os';
 import { Readable } from 'node:stream';
 import { setTimeout as sleep } from 'node:timers/promises';
-import type { NamedTensor } from '../../../../src/lib/codec/index.ts';
+import { type NamedTensor, tensorsIn } from '../../../../src/lib/codec/index.ts';
 import { encodeSafetensors } from '../../../../src/ml/pretrained/index.ts';
-import { bodyOf, inSharedMemory, readTensors } from '../../../../src/validator/code/weights-body.ts';
+import { bodyOf, type Place, receiveBody } from '../../../../src/validator/code/weights-body.ts';
 
 export const TOKEN = 'token-of-the-test';
+/** For weights that stay in memory. */
+export const NO_FOLDER = '';
+export const ANYWHERE: Place = { folder: tmpdir(), check: () => undefined };
 
 export interface ScriptedTask {
   readonly id: string;
@@ -29,11 +33,12 @@ export const vector = (...values: number[]): NamedTensor[] => [
 ];
 
 /** @param partBytes the body arrives in parts of this size */
-export function tensorsOf(body: Uint8Array, partBytes = 65_536): Promise<readonly NamedTensor[]> {
+export async function tensorsOf(body: Uint8Array, partBytes = 65_536): Promise<readonly NamedTensor[]> {
   const parts = Array.from({ length: Math.ceil(body.length / partBytes) }, (_, at) =>
     body.subarray(at * partBytes, (at + 1) * partBytes),
   );
-  return readTensors(bodyOf(Readable.from(parts), body.length), inSharedMemory);
+  using received = await receiveBody(bodyOf(Readable.from(parts), body.length), ANYWHERE);
+  return await tensorsIn(received);
 }
 
 /** One process of the code, which follows docs/reference/code-protocol.md until it gets `stop` or is killed. */

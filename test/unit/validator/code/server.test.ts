@@ -4,13 +4,14 @@ import { get } from 'node:http';
 import { PassThrough, Readable } from 'node:stream';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import type { Clock } from '../../../../src/lib/base/index.ts';
+import { streamOf, tensorsIn } from '../../../../src/lib/codec/index.ts';
 import { CodeFailedError, CodeGoneError } from '../../../../src/ml/learning/index.ts';
-import { encodeSafetensors } from '../../../../src/ml/pretrained/index.ts';
+import { encodeSafetensors, streamSafetensors } from '../../../../src/ml/pretrained/index.ts';
 import { evaluationOf } from '../../../../src/validator/code/messages.ts';
 import { codeAddress, createCodeServer } from '../../../../src/validator/code/server.ts';
 import { TrainingPod } from '../../../../src/validator/code/training-pod.ts';
-import { bodyOf, inSharedMemory } from '../../../../src/validator/code/weights-body.ts';
-import { TOKEN, tensorsOf, vector } from './scripted-pod.ts';
+import { bodyOf } from '../../../../src/validator/code/weights-body.ts';
+import { ANYWHERE, TOKEN, tensorsOf, vector } from './scripted-pod.ts';
 
 function setUp() {
   const timers = new Set<{ readonly ms: number; readonly run: () => void }>();
@@ -48,7 +49,7 @@ function setUp() {
     return { status: response.statusCode, header, task: JSON.parse(header) };
   };
   const link = pod.connect();
-  const start = () => link.ask({ fields: { do: 'start', config: { town: 'Zürich' } }, place: inSharedMemory }, 5000);
+  const start = () => link.ask({ fields: { do: 'start', config: { town: 'Zürich' } }, place: ANYWHERE }, 5000);
   /** Lets session `a` answer `start`. Its request then waits. */
   const join = async () => {
     const started = start();
@@ -134,7 +135,7 @@ describe('the server for training pods', () => {
 
   it.each([
     [{ 'transfer-encoding': 'chunked' }, 411],
-    [{ 'content-length': String(2 ** 30) }, 413],
+    [{ 'content-length': String(2 ** 40) }, 413],
   ])('reads no body of unknown or excessive length %#', async (length, status) => {
     const headers = { authorization: `Bearer ${TOKEN}`, 'murmuration-session': 'a', 'content-type': 'x/y', ...length };
     expect((await setUp().http.inject({ method: 'POST', url: '/v1/next', headers })).statusCode).toBe(status);
@@ -144,8 +145,10 @@ describe('the server for training pods', () => {
     async function halfTrained() {
       const setup = setUp();
       const { waiting } = await setup.join();
-      const weights = vector(1, 2);
-      const trained = setup.link.ask({ fields: { do: 'train' }, body: [], place: () => weights }, 5000);
+      const hasHeader = Promise.withResolvers<void>();
+      const body = streamSafetensors(streamOf({ tensors: vector(1, 2) }));
+      const place = { ...ANYWHERE, check: () => hasHeader.resolve() };
+      const trained = setup.link.ask({ fields: { do: 'train' }, body, place }, 5000);
       const { id } = (await waiting).task;
       const [slow, bytes] = [new PassThrough(), encodeSafetensors(vector(7, 8))];
       const first = setup.pod.next(
@@ -154,23 +157,31 @@ describe('the server for training pods', () => {
         new AbortController().signal,
       );
       slow.write(bytes.subarray(0, -4));
-      await expect.poll(() => weights[0]!.data[0], { interval: 1 }).toBe(7);
-      return { ...setup, id, weights, trained, finishFirst: () => slow.end(bytes.subarray(-4)) && first };
+      await hasHeader.promise;
+      return { ...setup, id, trained, finishFirst: () => slow.end(bytes.subarray(-4)) && first };
     }
 
     it('takes it when it comes again, and lets the first request write no more', async () => {
-      const { next, id, weights, trained, finishFirst } = await halfTrained();
+      const { next, id, trained, finishFirst } = await halfTrained();
       void next('a', { id }, TOKEN, Buffer.from(encodeSafetensors(vector(3, 4))));
-      await trained;
+      const { weights } = await trained;
       await finishFirst();
-      expect(weights).toEqual(vector(3, 4));
+      expect(await tensorsIn(weights!)).toEqual(vector(3, 4));
     });
 
-    it('does not hand out the overwritten weights again', async () => {
+    it('does not let the round be trained again', async () => {
       const { next, trained } = await halfTrained();
       void next('a');
       await expect(trained).rejects.toThrow(CodeGoneError);
     });
+  });
+
+  it('ends the learner with the error of the disk, and does not ask for the weights again', async () => {
+    const { link, next } = setUp();
+    const started = link.ask({ fields: { do: 'start' }, place: { ...ANYWHERE, folder: import.meta.filename } }, 5000);
+    const tensors = [{ name: 'w', shape: [600_000], data: new Float32Array(600_000) }];
+    void next('a', { id: (await next('a')).task.id }, TOKEN, Buffer.from(encodeSafetensors(tensors)));
+    await expect(started).rejects.toThrow('EEXIST');
   });
 
   it('misses code whose connection ends during a task, and does not blame it for the time', async () => {

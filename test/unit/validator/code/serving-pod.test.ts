@@ -29,7 +29,7 @@ async function busyPod() {
   /** Answers the open task with its own inputs. @returns the fields of the next one */
   const answer = async (more: object = {}) => {
     const { id, inputs } = fieldsOf(task);
-    task = await pod.next('one', { id, outputs: inputs, ...more }, Buffer.concat(task!.body));
+    task = await pod.next('one', { id, outputs: inputs, ...more }, Buffer.concat(task!.body as Uint8Array[]));
     return fieldsOf(task);
   };
   return { pod, ask, load, answer, first, timers, clock };

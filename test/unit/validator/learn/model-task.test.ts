@@ -54,7 +54,6 @@ function fakeLearner(init: LearnerInit, size: number, done: string[]): Learner {
     trainedWeights: async () => new Uint8Array(),
     maxStateBytes: 0,
     taskSetup: () => Promise.reject(new ModelError('it has no mathematics')),
-    beginRound: async () => undefined,
     saveTrained: () => Promise.reject(new ModelError('it has no code')),
     endRun: () => Promise.reject(new ModelError('it has no code')),
     openRound: async () => undefined,

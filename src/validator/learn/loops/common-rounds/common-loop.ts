@@ -20,10 +20,11 @@ import {
   skipsAbsentOwners,
 } from '../../../../api/index.ts';
 import { deepEqual, defined } from '../../../../lib/base/index.ts';
+import { bytesOfShapes, streamOf } from '../../../../lib/codec/index.ts';
 import { type Disk, readIfThere, replaceFile } from '../../../../lib/disk/index.ts';
 import { sha256OfJson } from '../../../../ml/learning/index.ts';
 import type { TrainingModel } from '../../../../network/membership/index.ts';
-import { withSnapshot } from '../../learner/one-copy.ts';
+import { withSnapshot } from '../../learner/with-snapshot.ts';
 import type { TrainingRun } from '../../run/training-run.ts';
 import type { TrainingLoop } from '../training-loop.ts';
 import { type Group, NO_CIRCLE, voterOf } from './agreement/group.ts';
@@ -46,7 +47,7 @@ import { type StartOptions, startOf } from './start.ts';
 import type { CommonRounds } from './types.ts';
 import { FewBits } from './weights/few-bits.ts';
 import { WeightStore } from './weights/store.ts';
-import { bytesOfShapes, shapesOf } from './weights/tensors.ts';
+import { shapesOf } from './weights/tensors.ts';
 
 /** The options of a session that the loop works out itself. */
 type Derived =
@@ -111,7 +112,7 @@ export class CommonLoop implements TrainingLoop {
     const options = this.#options;
     const { learner, model, folder, disk, fleet } = options;
     const { spec } = model;
-    const shapes = await withSnapshot(learner, ({ tensors }) => shapesOf(tensors));
+    const shapes = await withSnapshot(learner, (snapshot) => shapesOf(streamOf(snapshot).shapes));
     const store = new WeightStore(path.join(folder, 'weights'), disk, bytesOfShapes(shapes));
     const { bits } = settingsOf(spec);
     const fewBits = bits === 32 ? undefined : new FewBits(store, shapes, bits);

@@ -1,6 +1,7 @@
 import { dropOldest, free } from '../../../../lib/base/index.ts';
+import { tensorsIn, tensorsOf } from '../../../../lib/codec/index.ts';
 import type { PartitionSlot } from '../../../../ml/data/index.ts';
-import type { Learner, Snapshot, Updated } from '../../../../ml/learning/index.ts';
+import { type Learner, type Snapshot, storedStream, type Updated } from '../../../../ml/learning/index.ts';
 import { roundScale } from './rules/calibration.ts';
 import { isHarmful } from './rules/defence.ts';
 import type { Losses } from './rules/figures.ts';
@@ -10,23 +11,14 @@ import { type Result, type State, withinLimits } from './rules/state.ts';
 import { type TestTotals, totalsOf } from './rules/test-totals.ts';
 import { sumOfChanges } from './weights/arithmetic.ts';
 import { piecesOf, type WeightStore } from './weights/store.ts';
-import { type Shapes, tensorsOf } from './weights/tensors.ts';
+import type { Shapes } from './weights/tensors.ts';
 
 /** The losses of this many weights are remembered. */
 const MAX_LOSSES = 8;
 
 export type SiteLearner = Pick<
   Learner,
-  | 'code'
-  | 'maxMessageBytes'
-  | 'snapshot'
-  | 'load'
-  | 'validate'
-  | 'score'
-  | 'beginRound'
-  | 'untilTrained'
-  | 'trainedWeights'
-  | 'saveTrained'
+  'code' | 'snapshot' | 'load' | 'validate' | 'score' | 'trainedWeights' | 'saveTrained'
 > &
   Partial<Pick<Learner, 'renewOptimizer' | 'untrainedLoss' | 'analyze' | 'trainAlone' | 'fitScale' | 'judge'>>;
 
@@ -71,10 +63,6 @@ export class Site {
   /** Trains a round from the result that it has just taken. Code that turns out to have nothing left gives no weights. */
   async train(): Promise<Contribution> {
     const { learner, update } = this.#options;
-    if (learner.code !== undefined) {
-      await learner.beginRound();
-      await learner.untilTrained?.();
-    }
     const { rows, isEmpty } = await update(learner.code && 1);
     return isEmpty ? {} : { weights: await this.#storeTrained(), ...(rows !== undefined && { rows }) };
   }
@@ -100,9 +88,10 @@ export class Site {
   /** The verdicts on the changes of the others. None without class scores. @param age of the result that they have led to */
   judge({ base, parts }: Changes, age: number): Promise<Verdict[]> {
     const { learner, store, shapes, name, hasScores } = this.#options;
-    return verdictsOn(hasScores ? parts : [], name, (terms) =>
-      Promise.resolve(learner.judge?.({ age, tensors: tensorsOf(sumOfChanges(store, base, terms), shapes) })),
-    );
+    return verdictsOn(hasScores ? parts : [], name, async (terms) => {
+      const stream = { shapes, pieces: () => sumOfChanges(store, base, terms) };
+      return learner.judge?.(learner.code ? { age, tensors: [], stream } : { age, tensors: await tensorsIn(stream) });
+    });
   }
 
   /** With masks: whether the last result does harm on the own rows. It measures the same in either case, or its time would tell. */
@@ -127,13 +116,14 @@ export class Site {
     await this.#options.learner.renewOptimizer?.();
   }
 
-  /** @param use must give the weights to the learner, which takes over their memory. Large weights of code stay in their file */
+  /** @param use must give the weights to the learner, which takes over their memory. Those of code stay where they are */
   lend<T>({ digest, age }: Result, use: (weights: Snapshot) => Promise<T>): Promise<T> {
     const { learner, store, shapes } = this.#options;
-    return store.holding([digest], async () => {
-      const file = learner.code && store.fileOf(digest);
-      return use({ age, file, tensors: file === undefined ? tensorsOf(await store.read(digest), shapes) : [] });
-    });
+    return store.holding([digest], async () =>
+      learner.code
+        ? use({ age, tensors: [], stream: storedStream(shapes, digest, () => store.open(digest)) })
+        : use({ age, tensors: tensorsOf(await store.read(digest), shapes) }),
+    );
   }
 
   async #storeTrained(): Promise<string> {

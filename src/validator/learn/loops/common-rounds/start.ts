@@ -1,14 +1,13 @@
 /** Where a member without a record begins. */
 import { MAX_LOSS } from '../../../../api/index.ts';
 import { defined } from '../../../../lib/base/index.ts';
-import type { Snapshot } from '../../../../ml/learning/index.ts';
-import { withSnapshot } from '../../learner/one-copy.ts';
+import { streamOf, type Weights } from '../../../../lib/codec/index.ts';
+import { withSnapshot } from '../../learner/with-snapshot.ts';
 import type { Certified } from './certified.ts';
 import { stateOfVersion } from './rules/opening.ts';
 import { digestsOf, digestsOfMoments, firstState, type State } from './rules/state.ts';
 import type { Site, SiteLearner } from './site.ts';
 import type { WeightStore } from './weights/store.ts';
-import { piecesOfTensors } from './weights/tensors.ts';
 
 export interface StartOptions {
   readonly learner: SiteLearner;
@@ -17,7 +16,7 @@ export interface StartOptions {
   /** Undefined if it is of another model or of a run that was given up, or if it or the best version is lost. */
   readonly newest: Certified | undefined;
   /** Fetches the weights of that version, or of the best. @throws FetchStalledError */
-  readonly readVersion: (which: 'newest' | 'best') => Promise<Pick<Snapshot, 'tensors'>>;
+  readonly readVersion: (which: 'newest' | 'best') => Promise<Weights>;
   /** The last state under an earlier spec. No version has its last rounds, or the moments of its server optimizer. */
   readonly earlier?: State | undefined;
   /** See RunRules. */
@@ -35,8 +34,8 @@ export async function startOf(options: StartOptions): Promise<State> {
   const { newest, store, readVersion } = options;
   const state = newest?.isSameRun ? stateOfVersion(newest) : await startOfRun(options);
   for (const digest of digestsOf(state).filter((one) => !store.has(one))) {
-    const { tensors } = await readVersion(digest === newest?.weights.digest ? 'newest' : 'best');
-    if ((await store.put(piecesOfTensors(tensors))) !== digest)
+    const weights = await readVersion(digest === newest?.weights.digest ? 'newest' : 'best');
+    if ((await store.put(streamOf(weights).pieces())) !== digest)
       throw new Error('A newer version was certified while the last one was read.');
   }
   return state;
@@ -44,9 +43,9 @@ export async function startOf(options: StartOptions): Promise<State> {
 
 async function startOfRun(options: StartOptions): Promise<State> {
   const { learner, site, store, newest, earlier, steps, firstAge, isRestored } = options;
-  const first = await withSnapshot(learner, async ({ age, tensors }) => ({
-    age,
-    digest: await store.put(piecesOfTensors(tensors)),
+  const first = await withSnapshot(learner, async (snapshot) => ({
+    age: snapshot.age,
+    digest: await store.put(streamOf(snapshot).pieces()),
   }));
   // A learner takes the number of a version as its age. That of a finished run is above its rounds, and would use up further ones.
   const isOfVersion = firstAge !== undefined && first.digest === newest?.weights.digest;

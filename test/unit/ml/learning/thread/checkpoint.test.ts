@@ -4,8 +4,9 @@ import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { seeded } from '../../../../../src/lib/base/random.ts';
-import { encode } from '../../../../../src/lib/codec/index.ts';
+import { encode, streamOf, tensorsIn } from '../../../../../src/lib/codec/index.ts';
 import { type Disk, realDisk, VolumeFullError } from '../../../../../src/lib/disk/index.ts';
+import { receiveWeights } from '../../../../../src/ml/learning/code/held-weights.ts';
 import { CheckpointsUnusableError } from '../../../../../src/ml/learning/errors.ts';
 import { CheckpointStore } from '../../../../../src/ml/learning/thread/checkpoint.ts';
 import type { Snapshot } from '../../../../../src/ml/learning/types.ts';
@@ -36,6 +37,16 @@ describe('a checkpoint store', () => {
     await store.save(at(1));
     await store.save(at(2));
     expect(await new CheckpointStore(path.join(directory, 'new', 'digits')).load()).toEqual(at(2));
+  });
+
+  it('keeps the weights of code beside the checkpoint, and takes the one before if they were changed', async () => {
+    const store = new CheckpointStore(directory);
+    for (const age of [1, 2, 3])
+      await store.save({ age, tensors: [], stream: await receiveWeights(directory, streamOf(at(age))) });
+    expect(await files()).toHaveLength(4);
+    await nodeFs.truncate(path.join(directory, 'checkpoint-000000000003.weights'), 12);
+    const { age, stream } = (await store.load())!;
+    expect({ age, tensors: await tensorsIn(stream!) }).toEqual(at(2));
   });
 
   it('keeps the newest checkpoint and the one before, also when saves overlap', async () => {

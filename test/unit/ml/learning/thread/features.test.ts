@@ -48,7 +48,6 @@ describe('the training thread', () => {
     const moving = Object.entries(OPERATIONS).filter(([, { movesFirstArgument }]) => movesFirstArgument);
     expect(moving.map(([name]) => name).sort()).toEqual([
       'analyze',
-      'endRun',
       'evaluate',
       'fitScale',
       'judge',

@@ -1,10 +1,10 @@
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { TrainingSpec } from '../../../../../src/api/index.ts';
+import { tensorsOf } from '../../../../../src/lib/codec/index.ts';
 import { readTable, tableSpecOf } from '../../../../../src/ml/data/index.ts';
 import type { EmbeddingKeeper, EmbeddingPlan } from '../../../../../src/ml/learning/index.ts';
 import { createEngine, type Engine, type EngineOptions } from '../../../../../src/ml/learning/thread/engine.ts';
 import { heldOutRows } from '../../../../../src/ml/learning/thread/held-out-rows.ts';
-import { tensorsOf } from '../../../../../src/validator/learn/loops/common-rounds/weights/tensors.ts';
 import { trainingRunOf } from '../../../../../src/validator/learn/run/training-run.ts';
 import { png, zip } from '../../data/data-files.ts';
 import { scratch } from '../../data/read-data.ts';

@@ -183,7 +183,6 @@ export class Simulation {
     const lossOf = (given?: Snapshot): number => node.lossOf(given!.tensors[0]!.data);
     return {
       learner: {
-        maxMessageBytes: 0,
         snapshot: async () => ({
           age: 0,
           tensors: [{ name: 'w', shape: node.shape ?? [node.weights.length], data: node.weights.slice() }],
@@ -192,7 +191,6 @@ export class Simulation {
         validate: async (given) => lossOf(given),
         score: async (given) => ({ loss: lossOf(given), accuracy: Number.NaN }),
         renewOptimizer: async () => void node.renewed++,
-        beginRound: async () => undefined,
         saveTrained: () => Promise.reject(new Error('it has no code')),
         trainedWeights: async () =>
           new Uint8Array(

@@ -47,7 +47,7 @@ describe('the versions of a run whose weights were best after round 5 of 7', () 
   });
 
   async function check(age: number, content: Content, known = context): Promise<string | undefined> {
-    return checkRound((await build(age, content)).manifest, async () => content.tensors, known);
+    return checkRound((await build(age, content)).manifest, async () => content, known);
   }
   const isAll = (manifest: Manifest): boolean => isComplete(context.rounds!.claim!.state, certifiedOf(manifest, run));
 

@@ -23,20 +23,25 @@ export async function distanceOf(store: WeightStore, a: string, b: string): Prom
   return Math.sqrt(squares);
 }
 
-/** Adds the changes of the terms to a base. @returns the digest */
-export async function addChanges(store: WeightStore, base: string, terms: readonly Term[]): Promise<string> {
+/** Adds the changes of the terms to a base. Each piece lasts until the next is asked for. */
+export async function* sumOfChanges(
+  store: WeightStore,
+  base: string,
+  terms: readonly Term[],
+): AsyncIterable<Uint8Array> {
   using opened = new DisposableStack();
   const start = opened.use(store.open(base));
   const files = terms.map(({ digest, factor }) => ({ file: opened.use(store.open(digest)), factor }));
   const memory = new Uint8Array(Math.min(ROUND_PART_BYTES, store.bytes));
-  async function* pieces(): AsyncIterable<Uint8Array> {
-    for await (const offset of offsetsOf(store.bytes)) {
-      const changes = files.map((one) => ({ ...one, offset }));
-      yield addInto(memory.subarray(0, partBytesAt(offset, store.bytes)), { file: start, offset }, changes);
-    }
+  for await (const offset of offsetsOf(store.bytes)) {
+    const changes = files.map((one) => ({ ...one, offset }));
+    yield addInto(memory.subarray(0, partBytesAt(offset, store.bytes)), { file: start, offset }, changes);
   }
-  return await store.put(pieces());
 }
+
+/** Stores that sum. @returns the digest */
+export const addChanges = (store: WeightStore, base: string, terms: readonly Term[]): Promise<string> =>
+  store.holding([base, ...terms.map(({ digest }) => digest)], () => store.put(sumOfChanges(store, base, terms)));
 
 /**
  * Adds an earlier change to a later base. No weight moves beyond the value that the change gave it, or rounds with late changes would swing
@@ -68,14 +73,6 @@ function repeatInto(base: Float32Array, from: Float32Array, to: Float32Array): F
     base[i] = Math.max(Math.min(now, moved), Math.min(Math.max(now, moved), goal));
   }
   return base;
-}
-
-/** `addChanges` in memory. */
-export function sumOfChanges(store: WeightStore, base: string, terms: readonly Term[]): Uint8Array {
-  using opened = new DisposableStack();
-  const stretchOf = (digest: string): Stretch => ({ file: opened.use(store.open(digest)), offset: 0 });
-  const changes = terms.map(({ digest, factor }) => ({ ...stretchOf(digest), factor }));
-  return addInto(new Uint8Array(store.bytes), stretchOf(base), changes);
 }
 
 /** The weights that begin at this byte of a file. */

@@ -1,7 +1,13 @@
 /** The frames of rounds wait on the volume, so that a validator's memory does not grow with its partners. See ADR 103. */
 import { randomBytes } from 'node:crypto';
 import path from 'node:path';
-import { type Disk, type DiskFile, openStoredFile, type StoredFile } from '../../../../../lib/disk/index.ts';
+import {
+  type Disk,
+  type DiskFile,
+  openInMemory,
+  openStoredFile,
+  type StoredFile,
+} from '../../../../../lib/disk/index.ts';
 import { ROUND_PART_BYTES } from '../../../../member-protocols.ts';
 
 /** A message with weights. One that fits into a single part stays in memory. */
@@ -27,15 +33,8 @@ export async function readFrame(frame: Frame): Promise<Uint8Array> {
 }
 
 /** Opens a frame to read parts of it. It stays readable if it is discarded meanwhile. @throws the disk's error */
-export function openFrame(frame: Frame): StoredFile {
-  if ('file' in frame) return openStoredFile(frame.file);
-  const read: StoredFile['read'] = (position, into) => {
-    const part = frame.subarray(position, position + into.length);
-    into.set(part);
-    return part.length;
-  };
-  return { bytes: frame.length, read, [Symbol.dispose]: () => undefined };
-}
+export const openFrame = (frame: Frame): StoredFile =>
+  'file' in frame ? openStoredFile(frame.file) : openInMemory(frame);
 
 /** A frame that is being written. */
 export interface GrowingFrame {

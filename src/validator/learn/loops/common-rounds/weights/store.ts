@@ -94,12 +94,6 @@ export class WeightStore {
     }
   }
 
-  /** Undefined for small weights. */
-  fileOf(digest: string): string | undefined {
-    const frame = this.#frameOf(digest);
-    return 'file' in frame ? frame.file : undefined;
-  }
-
   /** They stay readable if they are dropped meanwhile. */
   open(digest: string): StoredFile {
     return openFrame(this.#frameOf(digest));

@@ -1,17 +1,10 @@
 /** Rounds know weights as bytes, and learners and versions as tensors. */
-import { elementsOf, fromLittleEndian, littleEndian, type NamedTensor } from '../../../../../lib/codec/index.ts';
-import { piecesOf, type WeightStore } from './store.ts';
+import { fromLittleEndian, streamOf, type TensorShape, tensorsOf } from '../../../../../lib/codec/index.ts';
+import type { WeightStore } from './store.ts';
 
-export type Shapes = readonly Pick<NamedTensor, 'name' | 'shape'>[];
+export type Shapes = readonly TensorShape[];
 
 export const shapesOf = (tensors: Shapes): Shapes => tensors.map(({ name, shape }) => ({ name, shape: [...shape] }));
-
-export const bytesOfShapes = (shapes: Shapes): number =>
-  shapes.reduce((bytes, { shape }) => bytes + Float32Array.BYTES_PER_ELEMENT * elementsOf(shape), 0);
-
-export async function* piecesOfTensors(tensors: readonly NamedTensor[]): AsyncIterable<Uint8Array> {
-  for (const { data } of tensors) yield* piecesOf(littleEndian(data));
-}
 
 /** @param bytes all of a buffer, which the result takes over */
 export const numbersOf = (bytes: Uint8Array): Float32Array => fromLittleEndian(bytes.buffer as ArrayBuffer);
@@ -24,15 +17,5 @@ export async function scaleLastLayer(
 ): Promise<string> {
   const tensors = tensorsOf(await store.read(digest), shapes);
   for (const { data } of tensors.slice(-2)) data.set(data.map((value) => factor * value));
-  return store.put(piecesOfTensors(tensors));
-}
-
-/** @param bytes as for {@link numbersOf} */
-export function tensorsOf(bytes: Uint8Array, shapes: Shapes): NamedTensor[] {
-  let rest = numbersOf(bytes);
-  return shapes.map(({ name, shape }) => {
-    const data = rest.subarray(0, elementsOf(shape));
-    rest = rest.subarray(data.length);
-    return { name, shape, data };
-  });
+  return store.put(streamOf({ tensors }).pieces());
 }

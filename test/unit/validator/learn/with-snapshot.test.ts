@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { withSnapshot } from '../../../../src/validator/learn/learner/one-copy.ts';
+import { withSnapshot } from '../../../../src/validator/learn/learner/with-snapshot.ts';
 
 function learnerWith(data: Float32Array) {
   return { code: undefined, snapshot: async () => ({ age: 3, tensors: [{ name: 'w', shape: [2], data }] }) };

@@ -1,10 +1,11 @@
-import type { CodeMethod, Metrics } from '../../api/index.ts';
-import type { NamedTensor } from '../../lib/codec/index.ts';
-import type { PartitionSlot } from '../data/index.ts';
+import type { CodeMethod, Metrics } from '../../../api/index.ts';
+import type { TensorStream } from '../../../lib/codec/index.ts';
+import type { PartitionSlot } from '../../data/index.ts';
+import type { ReceivedWeights } from './held-weights.ts';
 
 export interface CodeStarted {
-  /** The first weights, sorted by name. They follow one another in shared memory, in which later calls pass their weights without a copy. */
-  readonly tensors: readonly NamedTensor[];
+  /** The first weights, sorted by name. The caller disposes of them. */
+  readonly weights: ReceivedWeights;
   /** Undefined if the code trains until it says that it has finished. */
   readonly rounds: number | undefined;
   /** Digest of the tensors that are not exchanged. */
@@ -16,8 +17,8 @@ export interface CodeStarted {
 }
 
 export interface CodeTrained {
-  /** Sorted by name. */
-  readonly tensors: readonly NamedTensor[];
+  /** Sorted by name. The caller disposes of them. Absent if the privacy budget has had no step left. */
+  readonly weights?: ReceivedWeights;
   readonly rows: number | undefined;
   readonly loss: number;
   readonly isFinished: boolean;
@@ -39,18 +40,20 @@ export interface CodeEvaluated {
  * CodeFailedError or CodeGoneError.
  */
 export interface TrainingCode {
+  /** Where its weights wait. Whatever is in it is deleted before `start`. */
+  readonly folder: string;
   start(slot: PartitionSlot): Promise<CodeStarted>;
-  /** @param tensors are overwritten by the trained ones, also if it rejects @param round counted from 1 */
-  train(tensors: readonly NamedTensor[], round: number, slot: PartitionSlot): Promise<CodeTrained>;
+  /** @param round counted from 1 */
+  train(weights: TensorStream, round: number, slot: PartitionSlot): Promise<CodeTrained>;
   /** An error of the code is a result here, since the weights of a peer may have caused it. @param round the number of finished rounds */
-  evaluate(tensors: readonly NamedTensor[], round: number): Promise<CodeEvaluated | { readonly error: string }>;
+  evaluate(weights: TensorStream, round: number): Promise<CodeEvaluated | { readonly error: string }>;
   /** See Learner.judge. Undefined too if the code raises an error. */
-  judge(tensors: readonly NamedTensor[]): Promise<readonly number[] | undefined>;
+  judge(weights: TensorStream): Promise<readonly number[] | undefined>;
   /**
    * Gives the code the result of the run, and waits until it has saved its files.
    * @param round that of these weights @returns why a fresh model with the pulled file does not give the printed figure, if it does not
    */
-  finish(tensors: readonly NamedTensor[], round: number, printed?: Printed): Promise<string | undefined>;
+  finish(weights: TensorStream, round: number, printed?: Printed): Promise<string | undefined>;
   /** Rejects if the code that has started is no longer there. */
   check(): Promise<void>;
 }
@@ -72,4 +75,4 @@ export interface RunEnd {
 }
 
 /** What is known of the code once it has started. */
-export type CodeFacts = Omit<CodeStarted, 'tensors'>;
+export type CodeFacts = Omit<CodeStarted, 'weights'>;
