@@ -53,7 +53,7 @@ await using nodes = startNodes<SizeCalls>(await flowerPython(), join(import.meta
 const rows: string[][] = [];
 for (const millions of sizes) for (const members of fleets) rows.push(await compare(millions, members));
 const TIMES = ['here', 'Flower', 'ratio', 'NVFlare', 'ratio', 'Gloo'];
-const COSTS = ['CPU: code', 'training thread', 'rest of validator', 'sent', 'memory'];
+const COSTS = ['CPU: code', 'validator', 'sent', 'memory'];
 console.log(grid(['weights', 'members', ...TIMES, ...COSTS], rows));
 
 async function compare(millions: number, members: number): Promise<string[]> {
@@ -66,11 +66,11 @@ async function compare(millions: number, members: number): Promise<string[]> {
   const flower = peers.includes('flower') ? await timeFlower(nodes, ofPeers) : undefined;
   const flare = peers.includes('nvflare') && link === undefined ? await timeFlare(ofPeers) : undefined;
   const gloo = peers.includes('gloo') && link === undefined ? await timeGloo(members, tensors) : undefined;
-  const { code, trainingThread, restOfValidator, sentBytes } = here.costs;
+  const { code, validator, sentBytes } = here.costs;
   const row = [
     ...[`${millions} M`, String(members), shown(here.seconds)],
     ...[...against(here, flower, 'Flower'), ...against(here, flare, 'NVFlare'), shown(gloo)],
-    ...[code, trainingThread, restOfValidator].map(shown),
+    ...[code, validator].map(shown),
     ...[sentBytes, here.peakBytes].map((bytes) => `${Math.round(bytes / 1e6)} MB`),
   ];
   console.error(row.join(', '));

@@ -42,8 +42,7 @@ export interface Timed {
 /** The means of the members, for one round. Times are CPU seconds. */
 export interface Costs {
   readonly code: number;
-  readonly trainingThread: number;
-  readonly restOfValidator: number;
+  readonly validator: number;
   /** Of weights and of chunks. */
   readonly sentBytes: number;
 }
@@ -125,8 +124,7 @@ export function timeFleet(
     const each = (name: keyof Counters): number => (last[name] - first[name]) / turns;
     const costs = {
       code: perRound(await roundsOf(folder), rounds, 'cpu'),
-      trainingThread: each('thread'),
-      restOfValidator: each('process') - each('thread'),
+      validator: each('process'),
       sentBytes: each('sent'),
     };
     const peakBytes = Math.max(...(await Promise.all(fleet.validators.map(peakOf))));
@@ -134,7 +132,7 @@ export function timeFleet(
   });
 }
 
-type Counters = Readonly<Record<'process' | 'thread' | 'sent', number>>;
+type Counters = Readonly<Record<'process' | 'sent', number>>;
 
 /** The sums of all validators. */
 async function countersOf({ validators }: Fleet): Promise<Counters> {
@@ -144,7 +142,6 @@ async function countersOf({ validators }: Fleet): Promise<Counters> {
   const chunks = all('murmuration_swarm_bytes_total').filter(({ labels }) => labels.kind === 'sent');
   return {
     process: sum(all('process_cpu_seconds_total')),
-    thread: sum(all('murmuration_learner_cpu_seconds_total')),
     sent: sum([...weights, ...chunks]),
   };
 }

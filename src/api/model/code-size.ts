@@ -8,10 +8,10 @@ export const MAX_CODE_WEIGHTS = 16 * 1024 * MIB;
 
 /** What a validator needs before it has any weights, with room for the parts of transfers. */
 const PROCESS_BYTES = 320 * MIB;
-/** Weights wait on the volume. Their pieces become garbage, of which this much may wait for the collector. */
-const MAX_GARBAGE_BYTES = 256 * MIB;
+/** Weights wait on the volume. Of their pieces, this much may be garbage that waits for the collector. */
+const MAX_GARBAGE_BYTES = 192 * MIB;
 /** The lists of chunks grow with the weights. */
-const WEIGHTS_PER_BYTE = 4;
+const WEIGHTS_PER_BYTE = 3;
 
 /** The two newest checkpoints, and the one that is being written. */
 const CHECKPOINTS = 3;
@@ -28,7 +28,10 @@ const MIN_RESERVE_BYTES = 64 * MIB;
 /** The fields of a spec that decide how many copies of the weights are stored. */
 export interface StoringSpec {
   readonly versions: { readonly keep?: number | undefined; readonly history?: number | undefined };
-  readonly learning?: { readonly commonRounds?: { readonly asynchronous?: boolean | undefined } | undefined };
+  readonly learning?: {
+    readonly strategy?: string | undefined;
+    readonly commonRounds?: { readonly asynchronous?: boolean | undefined } | undefined;
+  };
 }
 
 /** Weights are kept with 32 bits each. */
@@ -45,7 +48,9 @@ export const codeMemoryBytes = (weights: number): number =>
  */
 export function codeVolumeBytes(weights: number, spec?: StoringSpec, validators = USUAL_VALIDATORS): number {
   const { keep = DEFAULT_KEEP, history = DEFAULT_HISTORY } = spec?.versions ?? {};
-  const ofRounds = validators + KEPT_RESULTS + (spec?.learning?.commonRounds?.asynchronous ? LATE_COPIES : 0);
+  const { commonRounds, strategy } = spec?.learning ?? {};
+  const isLate = commonRounds?.asynchronous ?? (commonRounds === undefined && strategy === 'gossip');
+  const ofRounds = validators + KEPT_RESULTS + (isLate ? LATE_COPIES : 0);
   const content = (CHECKPOINTS + keep + FURTHER_VERSIONS + history + ofRounds) * bytesOf(weights);
   return Math.ceil(content + Math.max(content / 16, Math.min(content, MIN_RESERVE_BYTES)));
 }

@@ -124,7 +124,7 @@ export function refusalOfMethod(
   isAsynchronous: boolean,
 ): string | undefined {
   if (server && isAsynchronous)
-    return 'A server optimizer would diverge with late changes. Use plain FedAvg, or train without --asynchronous (learning.commonRounds.asynchronous) under a new name.';
+    return 'A server optimizer would diverge with late changes. Use plain FedAvg, or train under a new name without --asynchronous (learning.commonRounds.asynchronous) and without learning.strategy: gossip.';
   if (hasLocal && predicts)
     return 'With local tensors each site has a model of its own, and a request could reach any of them. Remove predict, and load the model of a site from murmur pull.';
   if (hasLocal && code.best?.metric !== undefined)

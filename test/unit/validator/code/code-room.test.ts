@@ -1,18 +1,20 @@
 import { describe, expect, it } from 'vitest';
 import { codeMemoryBytes, MAX_CODE_WEIGHTS, TrainingSpec } from '../../../../src/api/index.ts';
 import { parseQuantity } from '../../../../src/lib/base/index.ts';
+import { MAX_CHUNK_BYTES } from '../../../../src/network/chunks/index.ts';
 import { codeOverLink } from '../../../../src/validator/code/code-over-link.ts';
 import { type CodeRoom, codeRooms, maxWeightsOf, refusalOfWeights } from '../../../../src/validator/code/code-room.ts';
 import type { Link } from '../../../../src/validator/code/training-pod.ts';
 
 const BERT = 109_483_778;
 const spec = TrainingSpec.parse({ network: 'default', data: { partition: 'own' }, code: { runtime: 'local' } });
-const DEFAULT: CodeRoom = { spec, validators: 2, others: [], memoryLimit: 768 * 2 ** 20, volumeSize: 2 ** 30 };
+const DEFAULT: CodeRoom = { spec, validators: 2, others: [], memoryLimit: 512 * 2 ** 20, volumeSize: 2 ** 30 };
 const LARGE: CodeRoom = { ...DEFAULT, memoryLimit: 1e12, volumeSize: Number.POSITIVE_INFINITY };
+const withChunks = (chunkBytes: number) => ({ ...LARGE, spec: { ...spec, shards: { ...spec.shards, chunkBytes } } });
 
 describe('the room for the weights of code', () => {
-  it('is at most eight times the bytes of BERT-base in memory', () => {
-    expect(codeMemoryBytes(BERT)).toBeLessThan(8 * 4 * BERT);
+  it('is less than 1 GiB of memory for a billion', () => {
+    expect(codeMemoryBytes(1e9)).toBeLessThan(2 ** 30);
   });
 
   it('is there once the advice is followed', () => {
@@ -23,17 +25,13 @@ describe('the room for the weights of code', () => {
   });
 
   it('is limited by the chunks that a manifest can list', () => {
-    const withChunks = (chunkBytes: number) => ({
-      ...LARGE,
-      spec: { ...spec, shards: { ...spec.shards, chunkBytes } },
-    });
     expect(refusalOfWeights(BERT, withChunks(1024))).toContain('shards.chunkBytes to at least 6684');
     expect(refusalOfWeights(BERT, withChunks(6684))).toBeUndefined();
   });
 
   it('ends at the limit on any validator', () => {
-    expect(maxWeightsOf(LARGE)).toBe(MAX_CODE_WEIGHTS);
-    expect(refusalOfWeights(MAX_CODE_WEIGHTS + 1, LARGE)).toContain('the limit is 134,217,728');
+    expect(maxWeightsOf(withChunks(MAX_CHUNK_BYTES))).toBe(MAX_CODE_WEIGHTS);
+    expect(refusalOfWeights(MAX_CODE_WEIGHTS + 1, LARGE)).toContain('the limit is 17,179,869,184');
   });
 
   const roomsOf = (finished: readonly string[] = [], foreignSeats = 0) =>

@@ -15,7 +15,7 @@ import type { Site } from './site.ts';
 import { namesOf, progressOf, waitOf } from './status.ts';
 import { Trainer, type TrainerOptions } from './trainer.ts';
 import type { CommonRounds } from './types.ts';
-import { partOf } from './weights/store.ts';
+import { messageOf, partOf } from './weights/store.ts';
 import type { Shapes } from './weights/tensors.ts';
 
 /** How soon another charter or version is noticed. */
@@ -151,7 +151,7 @@ export class Session implements CommonRounds {
     const { group, fewBits } = this.#options;
     const isOfFleet = group.ownSeats.includes(peer) || isFollower(group, peer);
     using file = fewBits?.changes.has(digest) ? fewBits.changes.open(digest) : this.#open(digest, isOfFleet);
-    return file && partOf(file, offset);
+    return file && messageOf(partOf(file, offset));
   }
 
   /** Runs until it is aborted or outdated. Rejects when the learner or the disk fails. */

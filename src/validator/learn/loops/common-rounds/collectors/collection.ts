@@ -23,7 +23,7 @@ import { addInto } from '../weights/arithmetic.ts';
 import { type FewBits, SUM_ROUNDING } from '../weights/few-bits.ts';
 import { type Packing, RUN_BYTES } from '../weights/packing.ts';
 import { openFrame } from '../weights/round-files.ts';
-import { partOf, release, type WeightStore } from '../weights/store.ts';
+import { messageOf, partOf, release, type WeightStore, weightsIn } from '../weights/store.ts';
 import { Board } from './board.ts';
 import { decodeSketch, encodeSketch, isSumOf, plus, SKETCH_BYTES, type Sketch, sketchOf } from './sketch.ts';
 
@@ -199,7 +199,7 @@ export class Collection {
     const { offset, bytes } = this.#sliceOf(peer, item.stripe);
     if (bytes === 0) return undefined;
     const packing = fewBits?.ofChanges;
-    return partOf(file, packing?.bytesOf(0, offset) ?? offset, packing?.bytesOf(offset, bytes) ?? bytes);
+    return messageOf(partOf(file, packing?.bytesOf(0, offset) ?? offset, packing?.bytesOf(offset, bytes) ?? bytes));
   }
 
   async #ownWeights(): Promise<string> {
@@ -295,7 +295,8 @@ export class Collection {
   async #ask(peer: string, item: Item, bytes: number, signal: AbortSignal): Promise<Uint8Array> {
     const { askCollector, round } = this.#options;
     const answer = await askCollector(peer, { round, offers: this.#id, item }, signal).catch(() => undefined);
-    if (answer?.length === bytes) return answer;
+    const whole = answer && item.kind === 'slice' ? weightsIn(answer, bytes) : answer;
+    if (whole?.length === bytes) return whole;
     throw new CollectionError(`${this.#member(peer)?.name} has not sent its ${item.kind}.`);
   }
 

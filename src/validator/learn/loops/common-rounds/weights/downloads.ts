@@ -1,7 +1,6 @@
 import { backoffMs } from '../../../../../lib/base/index.ts';
-import { ROUND_PART_BYTES } from '../../../../member-protocols.ts';
 import type { World } from '../../../../world.ts';
-import { release, type WeightStore } from './store.ts';
+import { partBytesAt, release, type WeightStore, weightsIn } from './store.ts';
 
 const FIRST_RETRY_MS = 50;
 const MAX_RETRY_MS = 1000;
@@ -32,8 +31,9 @@ export async function download(
 ): Promise<boolean> {
   async function* pieces(): AsyncIterable<Uint8Array> {
     for (let offset = 0, failures = 0; offset < store.bytes && !signal.aborted && !store.has(digest); ) {
-      const part = await fetchPart(peer, digest, offset, signal).catch(() => undefined);
-      if (part?.length === Math.min(ROUND_PART_BYTES, store.bytes - offset)) {
+      const reply = await fetchPart(peer, digest, offset, signal).catch(() => undefined);
+      const part = reply && weightsIn(reply, partBytesAt(offset, store.bytes));
+      if (part !== undefined) {
         [offset, failures] = [offset + part.length, 0];
         yield part;
         release(part);

@@ -10,6 +10,7 @@ import {
   writeSynced,
 } from '../../../../../lib/disk/index.ts';
 import { ROUND_PART_BYTES } from '../../../../member-protocols.ts';
+import { narrowed, widened } from './bfloat16.ts';
 import { discardFrame, type Frame, openFrame, RoundFiles, readFrame } from './round-files.ts';
 
 const MIN_FREED_BYTES = 128 * 1024;
@@ -172,6 +173,20 @@ export const partBytesAt = (offset: number, bytes: number): number => Math.min(R
 export function partOf(file: StoredFile, offset: number, maxBytes = ROUND_PART_BYTES): Uint8Array {
   const part = new Uint8Array(Math.max(0, Math.min(maxBytes, file.bytes - offset)));
   file.read(offset, part);
+  return part;
+}
+
+/** A part as it travels. */
+export function messageOf(part: Uint8Array): Uint8Array {
+  const message = narrowed(part);
+  if (message !== part) release(part);
+  return message;
+}
+
+/** The reverse. Undefined unless the reply has so many bytes of weights. */
+export function weightsIn(reply: Uint8Array, bytes: number): Uint8Array | undefined {
+  const part = widened(reply, bytes);
+  if (part !== reply) release(reply);
   return part;
 }
 
