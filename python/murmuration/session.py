@@ -146,7 +146,8 @@ class Session:
         result |= {"finished": True} if finished else {}
         if loss is not None:
             result["loss"] = finite_or_none(loss)
-        body = encode(converted)
+        # In this order, the validator can hash them while they arrive.
+        body = encode({name: converted[name] for name in sorted(converted)})
         if self._outputs is not None:
             self._outputs.send()
             result |= _without_none({"idle": idle or None, "usesGpu": uses_gpu(), "metrics": few_of(metrics)})

@@ -99,7 +99,7 @@ const storingSpecOf = (earlier: Model | undefined, { asynchronous }: CodeFlags):
   ...(asynchronous && { learning: { commonRounds: { asynchronous } } }),
 });
 
-/** The size of a script's model is not known before it runs. A new fleet is that for a pretrained model, which holds the largest one. */
+/** The size of a script's model is not known before it runs. A new fleet is that for a pretrained model, which holds BERT-base. */
 const sizesOf = ({ packed, weights, earlier, settings }: Run) => ({
   bytes: packed.bytes,
   isPretrained: true,

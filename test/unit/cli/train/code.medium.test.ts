@@ -222,9 +222,9 @@ describe('murmur train with code, before anything is sent', () => {
     expect(earlierArguments({ ...script, file: 'other.py', entry: 'other.py' }, before)).toEqual([]);
   });
 
-  it('creates a fleet that holds the largest model of a script', () => {
-    expect(parseQuantity(NEW_VALIDATOR.memory)).toBeGreaterThanOrEqual(codeMemoryBytes(MAX_CODE_WEIGHTS));
-    expect(parseQuantity(NEW_VALIDATOR.storage)).toBeGreaterThanOrEqual(codeVolumeBytes(MAX_CODE_WEIGHTS));
+  it('creates a fleet that holds the 128 Mi weights that the manual names', () => {
+    expect(parseQuantity(NEW_VALIDATOR.memory)).toBeGreaterThanOrEqual(codeMemoryBytes(2 ** 27));
+    expect(parseQuantity(NEW_VALIDATOR.storage)).toBeGreaterThanOrEqual(codeVolumeBytes(2 ** 27));
   });
 });
 
