@@ -115,7 +115,7 @@ class Session:
         self._shapes = shapes_of(converted)
         fields = {"rounds": None if rounds is None else int(rounds), **(facts or {})}
         self._trained = None
-        self._first = (_without_none(fields), encode(converted))
+        self._first = (_without_none(fields), _body_of(converted))
         self._copy_first_if_they_fit()
 
     def offer_to_finish(self) -> dict[str, Any]:
@@ -146,8 +146,7 @@ class Session:
         result |= {"finished": True} if finished else {}
         if loss is not None:
             result["loss"] = finite_or_none(loss)
-        # In this order, the validator can hash them while they arrive.
-        body = encode({name: converted[name] for name in sorted(converted)})
+        body = _body_of(converted)
         if self._outputs is not None:
             self._outputs.send()
             result |= _without_none({"idle": idle or None, "usesGpu": uses_gpu(), "metrics": few_of(metrics)})
@@ -312,6 +311,11 @@ def _whole_rows(rows: float) -> int:
             "the rows themselves, or the site's share times 1000 at every site."
         )
     return round(float(rows))
+
+
+def _body_of(weights: Weights) -> list[memoryview]:
+    """In the order of their names, the validator can hash tensors while they arrive."""
+    return encode({name: weights[name] for name in sorted(weights)})
 
 
 def _copied(pieces: Sequence[memoryview]) -> list[memoryview]:
