@@ -100,7 +100,7 @@ function memberWarnings(member: Member, all: number): readonly string[] {
   return [
     hasMissedMost(member, all) && `${name} has counted in ${rounds === 0 ? 'none' : `only ${rounds}`} ${ofAll}.`,
     lowered &&
-      `The share of ${name} was lowered in ${lowered} ${ofAll}, since its changes kept doing harm on the rows of the others. Compare labels and units with that owner. If you trust all members, set learning.clip: none`,
+      `The share of ${name} was lowered in ${lowered} ${ofAll}, since its changes kept doing harm on the rows of the others. Compare labels and units with that site. If you trust all members, set learning.clip: none`,
     shortened &&
       `The change of ${name} was shortened in ${shortened} ${ofAll}, since it was far longer than the others, and raised their losses. If you trust all members, set learning.clip: none.`,
     refused &&

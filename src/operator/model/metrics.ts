@@ -14,7 +14,7 @@ import { UNMET_HELP, unmetConditions } from '../metrics/unmet-conditions.ts';
 import { isEarlyStopped, whyPaused } from '../model/improving.ts';
 import { worstMetrics } from '../model/measurements.ts';
 import { reportingVotes } from '../model/reporting-votes.ts';
-import { convergence } from '../model/status.ts';
+import { convergence, trustedReports } from '../model/status.ts';
 import { isCurrent, isScaledToZero, type ModelWorld, recentReports } from '../model/world.ts';
 import { effectiveSpec } from '../objects/effective-spec.ts';
 import { isFresh, modelReport } from '../reports/received-report.ts';
@@ -140,7 +140,7 @@ export function modelMetrics(gauges: Gauges) {
         const report = isFresh(received, now) ? modelReport(received, uid) : undefined;
         return report === undefined || !isCurrent(model, report) ? [] : [{ node, report }];
       });
-      const all = convergence(reports.map(({ report }) => report));
+      const all = convergence(trustedReports(reports));
       show(accuracy, labels, all.accuracy);
       show(loss, labels, all.loss);
       show(divergence, labels, all.divergence);

@@ -233,6 +233,15 @@ function progressOf(
   };
 }
 
+/** A validator that has lost its share for harm measures on rows that contradict all others, so a good model would look bad. */
+export function trustedReports(reports: readonly RecentReport[]): readonly ModelReport[] {
+  const hasLostShare = ({ node, report }: RecentReport): boolean =>
+    report.commonRounds?.members.some(({ name, trust }) => name === node && trust === 0) === true;
+  return (reports.every(hasLostShare) ? reports : reports.filter((one) => !hasLostShare(one))).map(
+    ({ report }) => report,
+  );
+}
+
 /** One value for all validators: the lowest accuracy, the mean loss and divergence, the largest number of updates. */
 export function convergence(reports: readonly ModelReport[]): {
   readonly accuracy: number | undefined;
@@ -255,7 +264,7 @@ function numbers(
   reports: readonly RecentReport[],
   before: ModelStatus | undefined,
 ): Partial<ModelStatus> {
-  const all = reports.map(({ report }) => report);
+  const all = trustedReports(reports);
   const now = convergence(all);
   const isLoading = all.every(({ isResuming, age }) => isResuming && age === 0);
   return defined({

@@ -180,7 +180,9 @@ export class SimulatedSite {
     const weights = await common.lend(best, async ({ stream }) => (isStored(stream) ? holdWeights(stream) : undefined));
     if (weights === undefined) throw new RangeError('The best weights are not stored.');
     const description = codeDescriptionOf(learner.code);
-    return { report: this.#record.report, status: common.status, history: this.#history, description, weights };
+    // Here the weights travel on no link.
+    const { slowExchange: _, ...status } = common.status;
+    return { report: this.#record.report, status, history: this.#history, description, weights };
   }
 
   #takeSteps(): number {

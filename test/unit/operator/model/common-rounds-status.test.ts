@@ -30,6 +30,15 @@ describe('status.commonRounds', () => {
     expect(judged(model, four(saying(), liar)).status.commonRounds).toEqual(SHOWN);
   });
 
+  test.each([
+    [0, '0.9'],
+    [0.5, '0.03'],
+  ])('with the trust %d for a validator with reversed labels, the accuracy is %s', (trust, shown) => {
+    const said = saying({ members: [{ name: 'c', rounds: 4, share: 0, trust }] });
+    const learners = [...'abc'].map((name) => validator(name, { ...said, accuracy: name === 'c' ? 0.03 : 0.9 }));
+    expect(Number(judged(model, learners).status.accuracy)).toBe(Number(shown));
+  });
+
   test('shows the median of rounds that differ', () => {
     const learners = [900, 7, 8].map((round) => validator(`v${round}`, saying({ round })));
     expect(judged(model, learners).status.commonRounds?.round).toBe(8);
