@@ -25,7 +25,7 @@ import { gatherVersions } from './gather-versions.ts';
 import { formerOwnersOf } from './participants.ts';
 import { InvalidReportError, type ProvenModel, proveVersions } from './prove.ts';
 
-const POLL_MS = 1000;
+const POLL_MS = 250;
 
 export interface GatherOptions {
   readonly network: string | undefined;

@@ -139,7 +139,7 @@ export class CommonLoop implements TrainingLoop {
       const part = validationPartOf(spec, fleet(), group, options.keys.self);
       const ranksOnly = learner.code !== undefined || isOverconfident(spec);
       const name = voterOf(group, options.keys.self)?.name ?? '';
-      const hasScores = learner.code === undefined ? hasClassScores(spec) : learner.code.hasScores === true;
+      const hasScores = spec.code === undefined ? hasClassScores(spec) : learner.code?.hasScores === true;
       const site = new Site({ ...options, store, shapes, part, ranksOnly, name, hasScores });
       const record = await this.#recordFor(group, { site, store, steps: rules.steps }, signal);
       const ofSession: SessionOptions = {
