@@ -64,7 +64,7 @@ export { checkData } from './thread/check-data.ts';
 export { CheckpointStore } from './thread/checkpoint.ts';
 export { repeatOffline } from './thread/features/audits/repeat-offline.ts';
 export type { RoundHost } from './thread/features/workers/operations.ts';
-export { collectGarbage, freeSnapshot, freeStart } from './thread/free-memory.ts';
+export { freeSnapshot, freeStart } from './thread/free-memory.ts';
 export { heldOutRows } from './thread/held-out-rows.ts';
 export { createLearner, type Learner } from './thread/learner.ts';
 export { memoryOf } from './thread/protocol.ts';
@@ -75,7 +75,6 @@ export type {
   BackendName,
   BaseModel,
   BlendTerms,
-  CodeVersion,
   Evaluation,
   LearnerInit,
   LearnerLog,
