@@ -71,7 +71,7 @@ export const PARTS: Readonly<Record<string, Part>> = {
       'src/cli/simulate',
       'src/cli/train/code',
       'src/client/code',
-      'src/ml/learning/thread/code',
+      'src/ml/learning/code',
       'src/ml/serving/code',
       'src/validator/code',
       'src/validator/learn/model-task.ts',

@@ -88,6 +88,7 @@ const folders: Readonly<Record<string, readonly string[]>> = {
     'audit',
     'rounds',
     'thread',
+    'code',
     'runner',
   ],
   inference: ['layers', 'scheduler', 'grammar', 'runners', 'pretrained', 'vllm', 'engines', 'stages'],

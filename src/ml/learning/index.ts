@@ -5,16 +5,9 @@
  */
 
 export type { ClaimedUpdate, Repeated } from './audit/types.ts';
-export {
-  type HeldWeights,
-  holdWeights,
-  isStored,
-  type ReceivedWeights,
-  receiveWeights,
-  storedStream,
-} from './code/held-weights.ts';
 export { checkSameTensors } from './code/same-tensors.ts';
-export type { CodeEvaluated, RunEnd, TrainingCode } from './code/types.ts';
+export type { CodeEvaluated, RunEnd, TrainingCode } from './code-types.ts';
+export { createLearner } from './create-learner.ts';
 export {
   BackendUnavailableError,
   CheckpointsUnusableError,
@@ -39,6 +32,14 @@ export { convertWeights, needsConversion, takesOtherWidth } from './model/conver
 export { describeModel, descriptionOf, type ModelDescription } from './model/description.ts';
 export { classNamesOf } from './model/earlier-places.ts';
 export { graphOf } from './model/graph.ts';
+export {
+  type HeldWeights,
+  holdWeights,
+  isStored,
+  type ReceivedWeights,
+  receiveWeights,
+  storedStream,
+} from './model/held-weights.ts';
 export { layersModelOf } from './model/layers-model.ts';
 export { MANIFEST_FILE, pulledField, weightFilesOf } from './model/pulled-files.ts';
 export { sha256OfJson, specSha256Of, validationSha256Of } from './model/spec-digest.ts';
@@ -66,7 +67,7 @@ export { repeatOffline } from './thread/features/audits/repeat-offline.ts';
 export type { RoundHost } from './thread/features/workers/operations.ts';
 export { freeSnapshot, freeStart } from './thread/free-memory.ts';
 export { heldOutRows } from './thread/held-out-rows.ts';
-export { createLearner, type Learner } from './thread/learner.ts';
+export type { Learner } from './thread/learner.ts';
 export { memoryOf } from './thread/protocol.ts';
 export { TrainingThreads } from './thread/sharing.ts';
 export { LEARNING_ERRORS } from './thread-errors.ts';

@@ -24,7 +24,7 @@ import type {
 } from '../data/index.ts';
 import type { Pipeline } from '../pipeline/index.ts';
 import type { Auditability, Claimant } from './audit/types.ts';
-import type { CodeFacts, TrainingCode } from './code/types.ts';
+import type { CodeFacts, TrainingCode } from './code-types.ts';
 import type { Relation } from './exchange/strategy.ts';
 import type { EmbeddingKeeper } from './head/embedding-keeper.ts';
 import type { LearnableModelSpec } from './spec.ts';

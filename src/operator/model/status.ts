@@ -234,8 +234,8 @@ function progressOf(
 }
 
 /** A validator that has lost its share for harm measures on rows that contradict all others, so a good model would look bad. */
-export function trustedReports(reports: readonly RecentReport[]): readonly ModelReport[] {
-  const hasLostShare = ({ node, report }: RecentReport): boolean =>
+export function trustedReports(reports: readonly Pick<RecentReport, 'node' | 'report'>[]): readonly ModelReport[] {
+  const hasLostShare = ({ node, report }: (typeof reports)[number]): boolean =>
     report.commonRounds?.members.some(({ name, trust }) => name === node && trust === 0) === true;
   return (reports.every(hasLostShare) ? reports : reports.filter((one) => !hasLostShare(one))).map(
     ({ report }) => report,

@@ -21,7 +21,10 @@ describe.each(recordedFolders('runs'))('as in release $release', ({ release }) =
   test('a training pod gets the same seed and tasks, and its results mean the same', async () => {
     const { tasks, ...rest } = await recorded('code-protocol.json');
     const [start, ...others] = tasks;
-    expect(await converse()).toMatchObject({ ...rest, tasks: [{ ...start, commonRounds: true, maxWeights: 2 ** 31 }, ...others] });
+    expect(await converse()).toMatchObject({
+      ...rest,
+      tasks: [{ ...start, commonRounds: true, maxWeights: 2 ** 31 }, ...others],
+    });
   });
 
   test('a version of code gives the same safetensors, with the digest of its frozen tensors', async () => {

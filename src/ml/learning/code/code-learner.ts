@@ -4,17 +4,23 @@ import { weighsByRows } from '../../../api/index.ts';
 import { dropOldest, oneAtATime, untilAborted } from '../../../lib/base/index.ts';
 import { bytesOfShapes, pieceReader, streamOf, type TensorStream } from '../../../lib/codec/index.ts';
 import { ModelError } from '../../data/errors.ts';
+import type { CodeFacts, RunEnd, TrainingCode } from '../code-types.ts';
 import { CodeFailedError, LearnerStoppedError } from '../errors.ts';
+import {
+  type HeldWeights,
+  holdWeights,
+  isStored,
+  type ReceivedWeights,
+  receiveWeights,
+} from '../model/held-weights.ts';
 import { describe } from '../model/weight-layout.ts';
 import type { Client } from '../thread/core/operation.ts';
 import type { Learner } from '../thread/learner.ts';
 import { OPERATIONS, type Operations } from '../thread/protocol.ts';
 import type { LearnerInit, Snapshot, TrainingSlot, Updated } from '../types.ts';
 import { type CodeEvaluation, EvaluationError, evaluationOf, orNaN } from './evaluation.ts';
-import { type HeldWeights, holdWeights, isStored, type ReceivedWeights, receiveWeights } from './held-weights.ts';
 import { printedOf, warningsOfResult } from './result-checks.ts';
 import { checkSavedVersion, firstDifferentTensor } from './same-tensors.ts';
-import type { CodeFacts, RunEnd, TrainingCode } from './types.ts';
 
 /** The evaluations of this many weights are remembered. */
 const MAX_EVALUATIONS = 128;

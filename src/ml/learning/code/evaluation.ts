@@ -1,8 +1,8 @@
 /** What the figures of code mean for the rounds. */
 import type { CodeBest } from '../../../api/index.ts';
+import type { CodeEvaluated } from '../code-types.ts';
 import { CodeFailedError } from '../errors.ts';
 import type { Evaluation } from '../types.ts';
-import type { CodeEvaluated } from './types.ts';
 
 /** The code has raised an error in an evaluation. It may still be able to evaluate other weights. */
 export class EvaluationError extends CodeFailedError {}

@@ -1,6 +1,6 @@
 /** What a user should know about the result of a run, by the figures of this site. Pure. */
 import { type CodeBest, rankedMetricOf, rankOf } from '../../../api/index.ts';
-import type { Printed } from './types.ts';
+import type { Printed } from '../code-types.ts';
 
 /** Random augmentations move a metric a little. A change by this share of what was learned is more than that. */
 const NOISE = 0.2;

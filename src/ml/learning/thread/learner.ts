@@ -1,7 +1,6 @@
 import { toError, untilAborted } from '../../../lib/base/index.ts';
 import { batched, fromWire } from '../../../lib/threads/index.ts';
 import { ModelError } from '../../data/index.ts';
-import { createCodeLearner } from '../code/code-learner.ts';
 import { LearnerMovedError, LearnerStoppedError } from '../errors.ts';
 import { LEARNING_ERRORS } from '../thread-errors.ts';
 import type { LearnerFacts, LearnerInit, TrainingBackend } from '../types.ts';
@@ -49,12 +48,7 @@ export interface Learner extends LearnerFacts, Client<Operations> {
 let nextId = 0;
 let nextRevision = 0;
 
-/**
- * Starts to train one model in a worker. The caller awaits `ready` and, in the end, `close`.
- * @param threads small models with the same one share workers
- */
-export function createLearner(init: LearnerInit, threads = new TrainingThreads()): Learner {
-  if (init.code !== undefined) return createCodeLearner(init.code, init);
+export function createThreadLearner(init: LearnerInit, threads = new TrainingThreads()): Learner {
   const client = new WorkerClient(init, threads);
   const methods = Object.keys(OPERATIONS).map((operation) => [
     operation,

@@ -1,4 +1,4 @@
-import { codeOperations, withoutCode } from '../../code/operations.ts';
+import { codeOperations, withoutCode } from '../code-operations.ts';
 import { withHooksOnly, withOperations } from '../core/feature.ts';
 import { analysisOperations } from './analysis/operations.ts';
 import { auditOperations } from './audits/operations.ts';

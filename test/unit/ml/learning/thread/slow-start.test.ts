@@ -2,7 +2,7 @@ import { EventEmitter } from 'node:events';
 import { afterEach, beforeEach, expect, it, vi } from 'vitest';
 import type { WorkerHandle } from '../../../../../src/lib/threads/index.ts';
 import { type DataProgress, safe } from '../../../../../src/ml/data/index.ts';
-import { createLearner } from '../../../../../src/ml/learning/thread/learner.ts';
+import { createLearner } from '../../../../../src/ml/learning/create-learner.ts';
 import { TrainingThreads } from '../../../../../src/ml/learning/thread/sharing.ts';
 import { DIGITS, digitsSpec } from '../fleet.ts';
 

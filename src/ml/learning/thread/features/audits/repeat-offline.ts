@@ -4,7 +4,7 @@ import { OTHER_TERMS } from '../../../audit/terms.ts';
 import type { Repeated } from '../../../audit/types.ts';
 import { describesPrivateRows } from '../../../spec.ts';
 import type { LearnerInit } from '../../../types.ts';
-import { createLearner } from '../../learner.ts';
+import { createThreadLearner } from '../../learner.ts';
 
 /** The model and its files, as a validator has them. */
 export type OfflineModel = Pick<LearnerInit, 'model' | 'data' | 'base' | 'start' | 'split' | 'scratch' | 'onProgress'>;
@@ -26,7 +26,7 @@ async function repeatWith(
   { signed, claim, state }: Opening,
 ): Promise<Repeated> {
   const { validator, run, terms } = signed.commitment;
-  const learner = createLearner({
+  const learner = createThreadLearner({
     ...model,
     split: model.split ?? 'position',
     partition: { index: 0, of: 1 },

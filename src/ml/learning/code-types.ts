@@ -1,7 +1,7 @@
-import type { CodeMethod, Metrics } from '../../../api/index.ts';
-import type { TensorStream } from '../../../lib/codec/index.ts';
-import type { PartitionSlot } from '../../data/index.ts';
-import type { ReceivedWeights } from './held-weights.ts';
+import type { CodeMethod, Metrics } from '../../api/index.ts';
+import type { TensorStream } from '../../lib/codec/index.ts';
+import type { PartitionSlot } from '../data/index.ts';
+import type { ReceivedWeights } from './model/held-weights.ts';
 
 export interface CodeStarted {
   /** The first weights, sorted by name. The caller disposes of them. */

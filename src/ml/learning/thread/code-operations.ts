@@ -1,8 +1,8 @@
 import { ModelError } from '../../data/errors.ts';
-import type { ExtensionFor } from '../thread/core/feature.ts';
-import { operation } from '../thread/core/operation.ts';
+import type { RunEnd } from '../code-types.ts';
 import type { Snapshot } from '../types.ts';
-import type { RunEnd } from './types.ts';
+import type { ExtensionFor } from './core/feature.ts';
+import { operation } from './core/operation.ts';
 
 /** What only a Model with `code` can do. */
 export const codeOperations = {
