@@ -4099,7 +4099,7 @@ spec:
                   minimum: 0
                   format: int64
                 accuracy:
-                  description: "Accuracy on the held-out rows, from 0 to 1: the lowest of all validators."
+                  description: "Accuracy on the held-out rows, from 0 to 1: the lowest of all validators that have not lost their share for harm."
                   type: string
                   maxLength: 32
                 loss:

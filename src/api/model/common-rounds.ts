@@ -57,7 +57,7 @@ export function withCommonRounds(of = 'self'): string {
 }
 
 /** The type asks for a strategy, since only a complete spec tells. */
-interface RoundsSpec {
+export interface RoundsSpec {
   readonly code?: { readonly tensors?: object | undefined } | undefined;
   readonly learning: {
     readonly strategy: string;

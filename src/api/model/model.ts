@@ -368,7 +368,11 @@ const modelStatus = z.object({
     .describe(
       'Largest number of training updates on any validator. A common round adds learning.localSteps, even if a privacy budget has cut it short.',
     ),
-  accuracy: measured.optional().describe('Accuracy on the held-out rows, from 0 to 1: the lowest of all validators.'),
+  accuracy: measured
+    .optional()
+    .describe(
+      'Accuracy on the held-out rows, from 0 to 1: the lowest of all validators that have not lost their share for harm.',
+    ),
   loss: measured.optional().describe('Loss on the held-out rows: the mean of all validators.'),
   metrics: metrics
     .optional()

@@ -94,10 +94,10 @@ interface Run extends PreparedCode {
   readonly kept: readonly string[];
 }
 
-const storingSpecOf = (earlier: Model | undefined, { asynchronous }: CodeFlags): StoringSpec => ({
-  ...(earlier?.spec ?? { versions: {} }),
-  ...(asynchronous && { learning: { commonRounds: { asynchronous } } }),
-});
+function storingSpecOf(earlier: Model | undefined, { asynchronous }: CodeFlags): StoringSpec {
+  const spec = earlier ? specOf(earlier) : { versions: {}, learning: { strategy: 'gossip' } };
+  return asynchronous ? { ...spec, learning: { ...spec.learning, commonRounds: { asynchronous } } } : spec;
+}
 
 /** The size of a script's model is not known before it runs. A new fleet is that for a pretrained model, which holds BERT-base. */
 const sizesOf = ({ packed, weights, earlier, settings }: Run) => ({

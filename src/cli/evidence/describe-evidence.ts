@@ -3,14 +3,7 @@ import { shortCid } from '../../api/index.ts';
 import type { SaidConviction } from '../../client/evidence/ask-evidence.ts';
 import type { AccusationLine } from '../../client/evidence/verdict.ts';
 import { printable } from '../../client/pod/exchange.ts';
-import {
-  type Evidence,
-  evidenceId,
-  isNoteVote,
-  modelUidOf,
-  OF_ROUND,
-  showEvidence,
-} from '../../network/trust/index.ts';
+import { type Evidence, evidenceId, showEvidence, shownModelOf } from '../../network/trust/index.ts';
 import { table } from '../render/table.ts';
 
 /** One double vote, with the fields of `-o json`. */
@@ -38,7 +31,6 @@ export interface Names {
 export function evidenceLine(evidence: Evidence, names?: Names): EvidenceLine {
   const { a, b } = evidence;
   const { voter, network, age } = a.vote;
-  const uid = modelUidOf(a.vote);
   const validator = names?.validators.get(voter);
   return {
     id: evidenceId(evidence),
@@ -46,7 +38,7 @@ export function evidenceLine(evidence: Evidence, names?: Names): EvidenceLine {
     network: printable(network),
     ...(validator === undefined ? {} : { validator }),
     publicKey: voter,
-    model: (names?.models.get(uid) ?? printable(uid)) + (isNoteVote(a.vote) ? OF_ROUND : ''),
+    model: shownModelOf(a.vote, (uid) => names?.models.get(uid) ?? printable(uid)),
     height: age,
     versions: [a.vote.version, b.vote.version],
   };

@@ -1,3 +1,4 @@
+import { setImmediate as nextTurn } from 'node:timers/promises';
 import { fromLittleEndian, littleEndian } from './little-endian.ts';
 import { bytesOfShapes, elementsOf, type NamedTensor, type TensorShape } from './tensor.ts';
 
@@ -25,8 +26,12 @@ export const streamOf = ({ tensors, stream }: Weights): TensorStream =>
     },
   };
 
-function* cut(bytes: Uint8Array): Iterable<Uint8Array> {
-  for (let at = 0; at < bytes.length; at += PIECE_BYTES) yield bytes.subarray(at, at + PIECE_BYTES);
+/** Whoever hashes a large tensor would otherwise block the event loop until its end. */
+async function* cut(bytes: Uint8Array): AsyncIterable<Uint8Array> {
+  for (let at = 0; at < bytes.length; at += PIECE_BYTES) {
+    if (at > 0) await nextTurn();
+    yield bytes.subarray(at, at + PIECE_BYTES);
+  }
 }
 
 /** Reads pieces in other sizes than they come in. */

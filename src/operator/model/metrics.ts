@@ -34,7 +34,7 @@ export function modelMetrics(gauges: Gauges) {
   const ofAll = gauges.with(OF_MODEL);
   const accuracy = ofAll(
     'murmuration_model_accuracy_ratio',
-    'Accuracy of a model on the held-out rows, 0 to 1: the lowest of all validators.',
+    'Accuracy of a model on the held-out rows, 0 to 1: the lowest of all validators that have not lost their share for harm.',
   );
   const loss = ofAll(
     'murmuration_model_loss_ratio',

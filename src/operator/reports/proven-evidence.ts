@@ -1,13 +1,5 @@
 import type { Charter } from '../../network/membership/index.ts';
-import {
-  type Evidence,
-  EvidenceInbox,
-  evidenceId,
-  isAgainstMember,
-  isNoteVote,
-  modelUidOf,
-  OF_ROUND,
-} from '../../network/trust/index.ts';
+import { type Evidence, EvidenceInbox, evidenceId, isAgainstMember, shownModelOf } from '../../network/trust/index.ts';
 
 /** A double vote that is proven, as the status of a ValidatorNode shows it. */
 export interface DoubleVote {
@@ -73,7 +65,7 @@ function doubleVoteOf(evidence: Evidence, charter: Charter): DoubleVote | undefi
     reason: 'DoubleVote',
     id: evidenceId(evidence),
     publicKey: a.vote.voter,
-    model: modelNameOf(modelUidOf(a.vote), charter) + (isNoteVote(a.vote) ? OF_ROUND : ''),
+    model: shownModelOf(a.vote, (uid) => modelNameOf(uid, charter)),
     height: a.vote.age,
     versions: [a.vote.version, b.vote.version],
   };

@@ -76,6 +76,15 @@ describe('learning.commonRounds', () => {
     expect([undefined, 3, 4].map((owners) => maxShareWarnings(spec, owners).length)).toEqual([1, 1, 0]);
   });
 
+  test('needs room for late changes only where rounds are asynchronous', () => {
+    const bytes = (learning: object) => codeVolumeBytes(1e8, ModelSpec.parse({ ...CODE, learning }));
+    const [usual, late] = [bytes({ commonRounds: {} }), bytes({ commonRounds: { asynchronous: true } })];
+    const ofGossip = (more: object) =>
+      codeVolumeBytes(1e8, { code: {}, versions: {}, learning: { strategy: 'gossip', ...more } });
+    expect(late).toBeGreaterThan(usual);
+    expect([ofGossip({}), ofGossip({ privacy: {} })]).toEqual([late, usual]);
+  });
+
   test('needs room for the weights of each member', () => {
     const bytes = (validators: number) => codeVolumeBytes(1e8, ModelSpec.parse(CODE), validators);
     expect(bytes(40) - bytes(30)).toBeGreaterThanOrEqual(10 * 4e8);

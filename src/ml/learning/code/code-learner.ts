@@ -165,7 +165,7 @@ class CodeModel {
       throw new ModelError(`The weights have age ${snapshot.age}, which is not a number of updates.`);
     const [next, last] = [await this.#held(snapshot), this.#weights];
     [this.#weights, this.#age] = [next, snapshot.age];
-    // Whoever has just got a snapshot can still open it.
+    // A snapshot only names the present weights, and its caller opens them after its `await`. Closing them now could come in between.
     setImmediate(() => last?.[Symbol.dispose]());
     if (this.#isClosed) this.close();
   }

@@ -37,8 +37,6 @@ export interface ParticipantOptions {
   readonly packing: FramePacking;
   /** Set where weights are loaded before each update, so that there is nothing to average. */
   readonly isLoadedEachTime?: boolean;
-  /** Set where the trainee keeps what it has trained to itself. Then `own` and `average` are one array. */
-  readonly staysUntrained?: boolean;
   /** Judges received models. */
   readonly guard: Judge;
   /** Set with audits; see growth-limit.ts. */
@@ -79,7 +77,7 @@ export class Participant {
   constructor({ start, ...options }: ParticipantOptions) {
     this.#options = options;
     this.#average = new RunningAverage(start, false);
-    this.own = { flat: options.staysUntrained ? this.#average.flat : start.slice(), age: 0 };
+    this.own = { flat: start.slice(), age: 0 };
     options.strategy.reset(this.own);
     options.outliers?.reset(start);
   }

@@ -20,8 +20,8 @@ import {
   writeAt,
 } from '../../../lib/disk/index.ts';
 
-/** Weights up to this size need no file. */
-export const MAX_BYTES_IN_MEMORY = 2 * 1024 * 1024;
+/** Weights up to this size need no file. It must not exceed ROUND_PART_BYTES, above which the rounds ask for a file. */
+const MAX_BYTES_IN_MEMORY = 2 * 1024 * 1024;
 
 /** A stream that can be kept without a copy. */
 export interface StoredStream extends TensorStream {
@@ -42,7 +42,7 @@ export function storedStream(shapes: readonly TensorShape[], digest: string, ope
   return { shapes, digest, open, pieces };
 }
 
-export async function* piecesOfFile(file: StoredFile, from = 0): AsyncIterable<Uint8Array> {
+async function* piecesOfFile(file: StoredFile, from = 0): AsyncIterable<Uint8Array> {
   const { bytes } = file;
   const piece = new Uint8Array(Math.min(PIECE_BYTES, bytes - from));
   for (let at = from; at < bytes; at += piece.length) {
@@ -80,7 +80,8 @@ export interface ReceivedWeights extends HeldWeights {
 }
 
 /**
- * Writes a stream into a folder.
+ * Writes a stream into a folder, and hashes it in the stored order. What arrives in that order is hashed on the way, and the rest is read again.
+ * For example, if the tensors a, c and b arrive, then a and b are hashed at once, and c in the end.
  * @param shapes those of the stream, in the order in which they are stored
  * @throws VolumeFullError, the disk's error, or that of the stream
  */
@@ -105,7 +106,10 @@ export async function receiveWeights(
       const numbers = new Float32Array(block.buffer, block.byteOffset, size / 4);
       if (brokenAt < 0 && !allFinite(numbers)) brokenAt = at + 4 * numbers.findIndex((one) => !Number.isFinite(one));
       const written = handle && writeAt(handle, block, at);
-      if (at === hashed) hashed += hash.update(block) && size;
+      if (at === hashed) {
+        hash.update(block);
+        hashed += size;
+      }
       await written;
     }
     const openAll = (): StoredFile => (file === undefined ? openInMemory(memory) : openStoredFile(file));

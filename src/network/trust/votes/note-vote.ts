@@ -28,8 +28,9 @@ export function noteVote({ network, voter, uid, group, subject, turn, body }: No
 
 export const isNoteVote = ({ model }: Pick<SetVote, 'model'>): boolean => SUBJECT.test(model);
 
-/** The uid of the Model that any vote is about. */
-export const modelUidOf = ({ model }: Pick<SetVote, 'model'>): string => model.replace(SUBJECT, '');
-
 /** Follows the name of the Model where the votes for notes are shown. */
 export const OF_ROUND = '/round';
+
+/** The Model of any vote as it is shown, such as `digits`, or `digits/round` for a note. @param nameOf gets its uid */
+export const shownModelOf = (vote: Pick<SetVote, 'model'>, nameOf: (uid: string) => string): string =>
+  nameOf(vote.model.replace(SUBJECT, '')) + (isNoteVote(vote) ? OF_ROUND : '');

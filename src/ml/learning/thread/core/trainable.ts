@@ -12,10 +12,7 @@ export interface StepPolicy extends Pick<Trainee, 'train'> {
 }
 
 /** How a Participant trains a model, and judges those of others. */
-export type Exchange = Pick<
-  ParticipantOptions,
-  'trainee' | 'guard' | 'outliers' | 'isDrifting' | 'staysUntrained' | 'warn'
->;
+export type Exchange = Pick<ParticipantOptions, 'trainee' | 'guard' | 'outliers' | 'isDrifting' | 'warn'>;
 
 /**
  * All that the core knows of a model: flat weights go in, and trained weights or a loss come out. It sees neither rows nor layers.

@@ -68,8 +68,10 @@ export function buildCommonLoops(components: CommonLoopComponents): (task: Commo
     /** The verdict of all becomes a part of the reputation that this validator keeps of the seats. */
     const rate = ({ members }: State): void => {
       for (const { peerId, owner, name } of charter()?.members ?? []) {
-        // Within a fleet, most Models have no verdicts, and must not give back what another Model has found.
-        const member = members.find((one) => one.name === (owner ?? (one.lowered && name)));
+        // A validator of the own fleet is rated only by Models that have lowered its share. In most nobody judges, so all have full trust there.
+        const member = members.find((one) =>
+          owner === undefined ? one.name === name && one.lowered !== undefined : one.name === owner,
+        );
         if (member !== undefined && peerId !== keys.self) state.reputation.trusted(peerId, member.trust ?? 1);
       }
     };
@@ -88,7 +90,6 @@ export function buildCommonLoops(components: CommonLoopComponents): (task: Commo
       spentSteps: () => (charter()?.joint === undefined ? 0 : gate.spentSteps(uid)),
       isConvicted: (peer) => state.reputation.isConvicted(peer),
       onLie: (lie) => events.emit('lie', lie),
-      onDoubleVote: (evidence) => events.emit('lie', evidence),
       onTrained(trained) {
         metrics.updateSeconds.observe({ model: name }, trained.milliseconds / 1000);
         task.onTrained(trained);

@@ -123,7 +123,7 @@ export function rulesOf(spec: TrainingSpec, fleet: Fleet, pinsFirst = false): Ru
     maxShare,
     stakeLimits: fleet.hasStakes && maxShare < 1 ? stakeLimitsOf(seats ?? []) : undefined,
     distrusted: owners < MIN_FOR_MAJORITY ? 0 : Math.max(1, Math.floor((owners - 1) / 3)),
-    // It takes time, so only code that gives `validation` does it.
+    // Judging makes each round slower, so built-in models of a fleet go without. Code gives verdicts only if it has passed `validation`.
     judgesInFleet: code !== undefined && !seats && own.length >= MIN_FOR_MAJORITY && own.length <= MAX_JUDGES,
     masks: hasSecureSum(spec) ? { sumsTests: code === undefined && hasOwnProbe(spec.data) } : undefined,
   };

@@ -159,7 +159,10 @@ export class Simulation {
       ...{ onTaken: nothing, onTrained: nothing, onFinal: nothing },
       maxBytesToAll: this.maxBytesToAll,
       onCollectorsFailed: (why) => void this.failures.push(why),
-      onLie: (lie) => void this.lies.push({ lie, finder: node.peerId }),
+      onLie: (lie) => {
+        if (!('seat' in lie)) throw new Error('A double vote needs a chain.');
+        this.lies.push({ lie, finder: node.peerId });
+      },
       warn: (sentence) => void this.failures.push(sentence),
       onSettled: (state) => {
         const { group, turn } = loop.common!.claim!;

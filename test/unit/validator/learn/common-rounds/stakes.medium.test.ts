@@ -29,7 +29,7 @@ class Study extends Simulation {
 }
 
 /** @param check may refuse a vote, as a signer does */
-function onChain(node: Node, { clock, doubleVotes }: Study, check = (_vote: SetVote): void => undefined): Node {
+function onChain(node: Node, { clock, doubleVotes, lies }: Study, check = (_vote: SetVote): void => undefined): Node {
   const signNote = async (vote: SetVote): Promise<Uint8Array> => {
     check(vote);
     return stakeOf(node).sign(voteDigest(vote));
@@ -39,7 +39,7 @@ function onChain(node: Node, { clock, doubleVotes }: Study, check = (_vote: SetV
     keys: { ...keysOf(node.peerId), signVote: signer.sign.bind(signer) },
     fleet: () => fleetOf(node),
     isFailing: () => signer.isWaiting,
-    onDoubleVote: (evidence) => void doubleVotes.push(evidence),
+    onLie: (lie) => void ('seat' in lie ? lies.push({ lie, finder: node.peerId }) : doubleVotes.push(lie)),
     isConvicted: (peerId) => doubleVotes.some(({ a }) => a.vote.voter === stakeOf({ peerId }).publicKey),
   };
   return node;

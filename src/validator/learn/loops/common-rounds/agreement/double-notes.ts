@@ -5,7 +5,7 @@ import { type Group, voterOf } from './group.ts';
 import type { Notary, Signed } from './notes.ts';
 
 /** On a chain, two notes are a double vote of the stake key. */
-type Lie = RoundLie | Evidence;
+export type Lie = RoundLie | Evidence;
 
 const signedOf = ({ envelope: { body, signature } }: Signed) => ({ body, signature });
 

@@ -1,6 +1,5 @@
 import { createHmac } from 'node:crypto';
 import { deepEqual } from '../../../../../lib/base/index.ts';
-import type { Evidence } from '../../../../../network/trust/index.ts';
 import { Wakeup } from '../../../../wakeup.ts';
 import type { World } from '../../../../world.ts';
 import type { Wanted } from '../collectors/collection.ts';
@@ -60,8 +59,6 @@ export interface MemberOptions
   /** The steps of `learning.privacy` that the own cluster has spent. 0 without it, and in one fleet. */
   readonly spentSteps: () => number;
   readonly isFailing: () => boolean;
-  /** On a chain, it gets the proof of two notes in place of `onLie`. */
-  readonly onDoubleVote?: (evidence: Evidence) => void;
   readonly onSettled: (decision: Proof) => void;
   /** Member.attempt has changed. */
   readonly onAttempt: () => void;
@@ -386,11 +383,9 @@ export class Member {
 
   /** @param from undefined for a note that this member has just signed */
   #take(note: Signed, from?: string): void {
-    const { group, rules, monotonic, isConvicted, onLie, onDoubleVote } = this.#options;
+    const { group, rules, monotonic, isConvicted, onLie } = this.#options;
     const known = (): Signed[] => [...this.#round.notes, ...(this.#lastRound?.notes ?? [])];
-    for (const lie of from === undefined ? [] : doubleNotesIn(note, known, group, this.notary))
-      if ('seat' in lie) onLie(lie);
-      else onDoubleVote?.(lie);
+    if (from !== undefined) for (const lie of doubleNotesIn(note, known, group, this.notary)) onLie(lie);
     // A follower too must drop its own earlier offer, which would keep out the new one.
     if (note.kind === 'offer' && rules.masks !== undefined && note.attempt !== this.attempt) return;
     if ((note.kind === 'offer' || note.kind === 'masked') && from !== undefined && isConvicted(note.author)) return;

@@ -1,8 +1,8 @@
 import { untilAborted } from '../../../../../lib/base/index.ts';
-import type { RoundLie } from '../../../../../network/membership/index.ts';
 import { type AskCollector, Collection, CollectionError, type Wanted } from '../collectors/collection.ts';
 import { digestsOf, idOf, type State } from '../rules/state.ts';
 import { obtain } from '../weights/downloads.ts';
+import type { Lie } from './double-notes.ts';
 import { haveQuorum } from './group.ts';
 import type { Newcomer } from './newcomer.ts';
 import type { Note, Proof, Signed } from './notes.ts';
@@ -22,7 +22,7 @@ export interface RoundOptions extends Omit<OffersOptions, 'spawn'>, SpawnedOptio
   readonly overdueMs: number;
   readonly onCollectorsFailed: (why: string) => void;
   /** Gets the proof that a seat has lied. */
-  readonly onLie: (lie: RoundLie) => void;
+  readonly onLie: (lie: Lie) => void;
   /** See Presence.awaits. */
   readonly awaits: (peer: string, since: number) => boolean;
 }
