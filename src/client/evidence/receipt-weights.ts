@@ -11,7 +11,7 @@ import { cacheFolder } from '../folders.ts';
 import type { ClientIo } from '../io.ts';
 import { chooseVersion } from '../pull/choose-version.ts';
 import { fetchInto } from '../pull/fetch-version.ts';
-import { inspectFolder, missingIn, readChunk } from '../pull/folder.ts';
+import { chunksInFolder, inspectFolder, missingIn } from '../pull/folder.ts';
 import { MANIFEST_FILE, METADATA_FILE } from '../pull/model-files.ts';
 import { pullBase } from '../pull/pull-base.ts';
 import type { Chosen } from '../pull/pull-version.ts';
@@ -81,7 +81,7 @@ export async function pulledWeights(cid: string, folders: readonly string[], io:
   if ((await missingIn(folder, manifest)).length > 0) throw damaged(shown);
   const base = baseOf(manifest);
   return {
-    trained: { manifest, tensors: () => assemble(manifest, (_cid, chunk) => readChunk(folder, manifest, chunk)) },
+    trained: { manifest, tensors: () => assemble(manifest, chunksInFolder(folder, manifest)) },
     ...(base !== undefined && { base: await baseIn(find(base, 'murmur pull MODEL --format transformers')) }),
   };
 }

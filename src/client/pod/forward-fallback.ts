@@ -6,12 +6,12 @@
  * the routes that are for a validator's owner.
  */
 import { Readable } from 'node:stream';
-import { Agent } from 'undici';
 import { PORTS } from '../../api/index.ts';
 import { type Clock, isRecord } from '../../lib/base/index.ts';
 import type { Transport, TransportRequest, TransportResponse } from '../../lib/kube/index.ts';
 import { reasonOf } from '../errors.ts';
 import { MAX_JSON_BYTES, parseJson, readBytes, refusalOf, unproxied } from './exchange.ts';
+import { requestOverTunnel } from './over-tunnel.ts';
 import type { Tunnels } from './tunnels.ts';
 
 /** How long the preferred route may take before the other one is tried too. */
@@ -40,8 +40,6 @@ export interface ForwardFallbackOptions {
 export class ForwardFallback implements Transport {
   readonly host: string;
   readonly #options: ForwardFallbackOptions;
-  /** Not the global dispatcher, which may use an HTTP proxy. Callers set all deadlines. */
-  readonly #agent = new Agent({ allowH2: false, headersTimeout: 0, bodyTimeout: 0 });
   #preferred: Route | undefined;
 
   constructor(options: ForwardFallbackOptions) {
@@ -64,7 +62,7 @@ export class ForwardFallback implements Transport {
   }
 
   async close(): Promise<void> {
-    await Promise.all([this.#agent.destroy(), this.#options.transport.close()]);
+    await this.#options.transport.close();
   }
 
   /** Each route returns the validator's answer, or throws. @throws Error with the reasons of both routes */
@@ -116,14 +114,9 @@ export class ForwardFallback implements Transport {
   }
 
   async #forward(pod: string, { method, path, headers, body, signal }: TransportRequest): Promise<TransportResponse> {
-    const { tunnels } = this.#options;
-    const origin = `http://127.0.0.1:${await tunnels.to(pod, PORTS.http)}`;
-    try {
-      const answer = await this.#agent.request({ origin, method, path, headers, body: body ?? null, signal });
-      return { status: answer.statusCode, retryAfter: undefined, headers: answer.headers, body: answer.body };
-    } catch (error) {
-      throw new Error(tunnels.refusal(pod) ?? reasonOf(error));
-    }
+    const request = { method, path, headers, body: body ?? null, signal };
+    const answer = await requestOverTunnel(this.#options.tunnels, { pod, port: PORTS.http }, request);
+    return { status: answer.statusCode, retryAfter: undefined, headers: answer.headers, body: answer.body };
   }
 }
 

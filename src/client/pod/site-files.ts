@@ -1,8 +1,8 @@
 /** Reads the log and the output files that a validator keeps for the code of a Model. Only a forwarded port leads there. */
 import { z } from 'zod';
 import { isOutputPath, PORTS } from '../../api/index.ts';
-import { reasonOf } from '../errors.ts';
 import { MAX_JSON_BYTES, parseJson, readBytes, refusalOf } from './exchange.ts';
+import { requestOverTunnel } from './over-tunnel.ts';
 import type { Tunnels } from './tunnels.ts';
 
 const TIMEOUT_MS = 120_000;
@@ -49,13 +49,12 @@ async function ask(
   route: string,
   maxBytes: number,
 ): Promise<Buffer | undefined> {
-  const url = `http://127.0.0.1:${await tunnels.to(pod, PORTS.blocks)}/code/${encodeURIComponent(uid)}/${route}`;
+  const path = `/code/${encodeURIComponent(uid)}/${route}`;
   const limit = AbortSignal.any([signal, AbortSignal.timeout(TIMEOUT_MS)]);
-  const answer = await fetch(url, { signal: limit, redirect: 'error' }).catch((error: unknown) => {
-    throw new Error(tunnels.refusal(pod) ?? reasonOf(error), { cause: error });
-  });
-  const bytes = answer.body === null ? Buffer.alloc(0) : await readBytes(answer.body, maxBytes);
-  if (answer.status === 200) return bytes;
-  if (answer.status === 404) return undefined;
-  throw new Error(refusalOf(answer.status, bytes));
+  const request = { method: 'GET', path, signal: limit };
+  const { statusCode, body } = await requestOverTunnel(tunnels, { pod, port: PORTS.blocks }, request);
+  const bytes = await readBytes(body, maxBytes);
+  if (statusCode === 200) return bytes;
+  if (statusCode === 404) return undefined;
+  throw new Error(refusalOf(statusCode, bytes));
 }

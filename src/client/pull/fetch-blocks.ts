@@ -1,6 +1,12 @@
 /** Downloads blocks from several validators at once. It spreads the requests, and the verified fetch checks and retries each one. */
 import type { CID } from 'multiformats/cid';
-import { type FetchFailure, type FetchSource, fetchFromAny, type Verified } from '../../network/chunks/index.ts';
+import {
+  type FetchFailure,
+  type FetchSource,
+  type FromPeerOptions,
+  fetchFromAny,
+  type Verified,
+} from '../../network/chunks/index.ts';
 import { reasonOf, withSource } from '../errors.ts';
 
 /** Parallel requests: per validator, and in total. */
@@ -26,7 +32,7 @@ export interface WantedBlock {
   readonly index?: number;
 }
 
-export interface BlockOptions {
+export interface BlockOptions extends Pick<FromPeerOptions, 'giveUpMs'> {
   /** How a validator is asked for a block. */
   readonly protocol: FetchSource<WantedBlock>;
   /** Called with each block after its CID was checked. If it throws, the download ends. */
@@ -78,7 +84,7 @@ export async function fetchBlocks(
 async function fetchOne(
   block: WantedBlock,
   states: ReadonlyMap<string, SourceState>,
-  { protocol, onBlock, wait, signal }: BlockOptions,
+  { protocol, onBlock, ...options }: BlockOptions,
 ): Promise<void> {
   const fetched = await fetchFromAny(protocol, block, {
     peers: () => rankSources(block, [...states.values()]),
@@ -88,8 +94,7 @@ async function fetchOne(
       if (state !== undefined) state.inFlight += 1;
     },
     onAttempt: (attempt) => record(attempt, states.get(attempt.peer)),
-    wait,
-    signal,
+    ...options,
   });
   if (fetched.kind === 'verified') return onBlock(block, fetched.bytes, fetched.peer);
   const details = fetched.failures

@@ -16,6 +16,7 @@ import { CommandError, failed, reasonOf, usageError } from '../errors.ts';
 import type { ClientIo } from '../io.ts';
 import { plural } from '../numbers.ts';
 import { readBytes, refusalOf } from '../pod/exchange.ts';
+import { requestOverTunnel } from '../pod/over-tunnel.ts';
 import { BlockMissing, type BlockOptions, fetchBlocks, type Source, type WantedBlock } from './fetch-blocks.ts';
 import { type FolderState, missingIn, PulledFolder } from './folder.ts';
 
@@ -205,7 +206,9 @@ async function checkPulled(
 }
 
 const optionsOf = (context: FetchContext): Omit<BlockOptions, 'onBlock'> => ({
-  protocol: 'protocol' in context ? context.protocol : gatewaySource(context.connection),
+  ...('protocol' in context
+    ? { protocol: context.protocol }
+    : { protocol: gatewaySource(context.connection), giveUpMs: BLOCK_TIMEOUT_MS }),
   wait: context.io.wait,
   signal: context.signal,
 });
@@ -216,18 +219,12 @@ function gatewaySource({ tunnels }: Connection): FetchSource<WantedBlock> {
     what: 'a block',
     timeoutMs: BLOCK_TIMEOUT_MS,
     maxBytes: MAX_MANIFEST_BYTES,
-    async request(pod, { cid }, { maxBytes, timeoutMs, signal }) {
-      const port = await tunnels.to(pod, PORTS.blocks);
-      const limit = AbortSignal.any([signal, AbortSignal.timeout(timeoutMs)]);
-      const answer = await fetch(`http://127.0.0.1:${port}/ipfs/${cid}?format=raw`, { signal: limit }).catch(
-        (error: unknown) => {
-          throw new Error(tunnels.refusal(pod) ?? reasonOf(error), { cause: error });
-        },
-      );
-      const longest = Math.max(maxBytes, minAnswerBytes);
-      const bytes = answer.body === null ? Buffer.alloc(0) : await readBytes(answer.body, longest);
-      if (answer.status === 200) return bytes;
-      throw new Error(refusalOf(answer.status, bytes));
+    async request(pod, { cid }, { maxBytes, signal }) {
+      const request = { method: 'GET', path: `/ipfs/${cid}?format=raw`, signal };
+      const { statusCode, body } = await requestOverTunnel(tunnels, { pod, port: PORTS.blocks }, request);
+      const bytes = await readBytes(body, Math.max(maxBytes, minAnswerBytes));
+      if (statusCode === 200) return bytes;
+      throw new Error(refusalOf(statusCode, bytes));
     },
   };
 }

@@ -5,8 +5,8 @@
 import { mkdir, open, readFile, rename, stat, writeFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { errorCode, realDisk, syncFolder, writeAt } from '../../lib/disk/index.ts';
-import { weightFilesOf } from '../../ml/learning/index.ts';
-import { chunkLength, type Manifest, matches } from '../../network/chunks/index.ts';
+import { chunksOfFiles, weightFilesOf } from '../../ml/learning/index.ts';
+import { chunkLength, type GetChunk, type Manifest, matches } from '../../network/chunks/index.ts';
 
 /** A file that is added when all chunks are there. */
 export interface PulledFile {
@@ -127,25 +127,18 @@ export async function inspectFolder(out: string, note: string): Promise<FolderSt
 
 /** Chunks of a version that are missing or damaged in a folder. */
 export async function missingIn(folder: string, manifest: Manifest): Promise<readonly number[]> {
-  const shards = new Shards(manifest);
+  const read = chunksInFolder(folder, manifest);
   const missing: number[] = [];
   for (const [chunk, cid] of manifest.chunks.entries()) {
-    const found = await readChunk(folder, manifest, chunk, shards);
+    const found = await read(cid, chunk);
     if (found === undefined || !matches(cid, found)) missing.push(chunk);
   }
   return missing;
 }
 
-/** The bytes of a chunk in a folder, unchecked; undefined if its file is missing or too short. */
-export function readChunk(
-  folder: string,
-  manifest: Manifest,
-  chunk: number,
-  shards = new Shards(manifest),
-): Promise<Uint8Array | undefined> {
-  const { file, offset, bytes } = shards.locate(chunk);
-  return readAt(join(folder, file), offset, bytes);
-}
+/** The chunks in a folder, unchecked. Those of a file that is missing or too short lack bytes. */
+export const chunksInFolder = (folder: string, manifest: Manifest): GetChunk =>
+  chunksOfFiles(manifest, (name, maxBytes) => readStart(join(folder, name), maxBytes));
 
 /** Adds files to a complete folder, in order. Each appears under its name only when it is whole. */
 export async function addFiles(folder: string, files: readonly PulledFile[]): Promise<void> {
@@ -156,18 +149,13 @@ export async function addFiles(folder: string, files: readonly PulledFile[]): Pr
   await syncFolder(realDisk, folder);
 }
 
-async function readAt(path: string, offset: number, bytes: number): Promise<Uint8Array | undefined> {
+async function readStart(path: string, maxBytes: number): Promise<Uint8Array> {
   try {
-    const file = await open(path, 'r');
-    try {
-      const buffer = new Uint8Array(bytes);
-      const { bytesRead } = await file.read(buffer, 0, bytes, offset);
-      return bytesRead === bytes ? buffer : undefined;
-    } finally {
-      await file.close();
-    }
+    await using file = await open(path, 'r');
+    const { buffer, bytesRead } = await file.read(new Uint8Array(maxBytes), 0, maxBytes, 0);
+    return buffer.subarray(0, bytesRead);
   } catch (error) {
-    if (errorCode(error) === 'ENOENT') return undefined;
+    if (errorCode(error) === 'ENOENT') return new Uint8Array();
     throw error;
   }
 }

@@ -2,7 +2,7 @@
 import { access } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import type { ModelSpec } from '../../api/index.ts';
-import { littleEndian, tensorsIn } from '../../lib/codec/index.ts';
+import { littleEndian } from '../../lib/codec/index.ts';
 import { ModelError } from '../../ml/data/index.ts';
 import {
   headFiles,
@@ -13,12 +13,12 @@ import {
   peftFiles,
   pulledField,
 } from '../../ml/learning/index.ts';
-import { streamOfVersion } from '../../network/chunks/index.ts';
+import { assemble, streamOfVersion } from '../../network/chunks/index.ts';
 import { failed, usageError } from '../errors.ts';
 import { adapterOf } from './code-adapter.ts';
 import { CODE_WEIGHTS_FILE, codeFiles } from './code-files.ts';
 import { type Described, isOfCode } from './describe-version.ts';
-import { type PulledFile, readChunk, Shards } from './folder.ts';
+import { chunksInFolder, type PulledFile, Shards } from './folder.ts';
 import { classNamesOf, json, type PulledVersion } from './model-files.ts';
 
 /** For each format, the file that a library opens, and how. */
@@ -116,10 +116,10 @@ export interface Exported extends Pick<PulledVersion, 'manifest' | 'description'
 /** The files of a format; the last one is the one to open. @param folder has the weights @throws CommandError */
 export async function formatFiles(format: Format, pulled: Exported, folder: string): Promise<readonly PulledFile[]> {
   const { manifest, description, model, version, release } = pulled;
-  const stream = streamOfVersion(manifest, (_, chunk) => readChunk(folder, manifest, chunk));
-  if (isOfCode(description)) return codeFiles(stream, description);
+  const getChunk = chunksInFolder(folder, manifest);
+  if (isOfCode(description)) return codeFiles(streamOfVersion(manifest, getChunk), description);
   if (format === 'tfjs') return tfjsFiles(pulled, description);
-  const tensors = await tensorsIn(stream);
+  const tensors = await assemble(manifest, getChunk);
   const metadata = { version, task: description.task, classes: JSON.stringify(classNamesOf(description)) };
   const exported = { name: model.name, description, tensors, metadata, release };
   const { hub, claim } = model.spec.architecture.pretrained ?? {};

@@ -41,7 +41,7 @@ export {
   storedStream,
 } from './model/held-weights.ts';
 export { layersModelOf } from './model/layers-model.ts';
-export { MANIFEST_FILE, pulledField, weightFilesOf } from './model/pulled-files.ts';
+export { chunksOfFiles, MANIFEST_FILE, pulledField, weightFilesOf } from './model/pulled-files.ts';
 export { sha256OfJson, specSha256Of, validationSha256Of } from './model/spec-digest.ts';
 export { loadCodeStart, loadStart } from './model/start-files.ts';
 export { vocabularyOf } from './model/topology.ts';

@@ -2,7 +2,7 @@ import { resolve } from 'node:path';
 import { failed } from '../../../client/errors.ts';
 import { releaseVersion } from '../../../client/folders.ts';
 import { cidOf } from '../../../client/pull/fetch-version.ts';
-import { readChunk } from '../../../client/pull/folder.ts';
+import { chunksInFolder } from '../../../client/pull/folder.ts';
 import { MANIFEST_FILE } from '../../../client/pull/model-files.ts';
 import { readAttestation } from '../../../client/results/attestation.ts';
 import { checkFiles, readNotes } from '../../../client/results/check-files.ts';
@@ -35,7 +35,7 @@ export async function provenance(shown: string, flags: ChainFlags, io: Io): Prom
   const described = describedManifest(version, notes.manifestBlock);
   const { manifest } = described;
   const files = await checkFiles(folder, { ...notes, ...described }, releaseVersion());
-  const chunks = checkedChunks(manifest, (_, index) => readChunk(folder, manifest, index));
+  const chunks = checkedChunks(manifest, chunksInFolder(folder, manifest));
   const pieces = files.changed.length === 0 ? await pieceRootOf(chunks) : undefined;
   const digest = digestOfVersion(cidOf(version));
   const { parents, deployment, ...facts } = await withChain(flags, io, async ({ chain, deployment }) => ({

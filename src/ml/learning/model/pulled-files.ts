@@ -8,7 +8,9 @@ import {
   tensorsIn,
 } from '../../../lib/codec/index.ts';
 import {
+  chunkLength,
   decodeManifest,
+  type GetChunk,
   type Manifest,
   manifestCid,
   streamOfVersion,
@@ -82,15 +84,20 @@ function openVersion<Description>(
   }
 }
 
-function streamOfFiles(manifest: Manifest, read: ReadFile): TensorStream {
+/** The chunks in the files with the weights, unchecked. Only the last file stays in memory, so ask in their order. */
+export function chunksOfFiles(manifest: Manifest, read: ReadFile): GetChunk {
   const { names, bytes } = weightFilesOf(manifest);
-  // Chunks are asked for in their order, so only one file at a time is in memory.
-  let file: Uint8Array | undefined;
-  const { shapes, pieces } = streamOfVersion(manifest, async (_, index) => {
+  let last: { readonly name: string; readonly content: Promise<Uint8Array> } | undefined;
+  return async (_, index) => {
     const at = index * manifest.chunkBytes;
-    if (at % bytes === 0) file = await read(names[at / bytes] as string, bytes);
-    return file?.subarray(at % bytes, (at % bytes) + manifest.chunkBytes);
-  });
+    const name = names[Math.floor(at / bytes)] as string;
+    if (last?.name !== name) last = { name, content: read(name, bytes) };
+    return (await last.content).subarray(at % bytes, (at % bytes) + chunkLength(manifest, index));
+  };
+}
+
+function streamOfFiles(manifest: Manifest, read: ReadFile): TensorStream {
+  const { shapes, pieces } = streamOfVersion(manifest, chunksOfFiles(manifest, read));
   async function* checked(): AsyncIterable<Uint8Array> {
     try {
       yield* pieces();
