@@ -1,5 +1,6 @@
 /** Downloads blocks from several validators at once. It spreads the requests, and the verified fetch checks and retries each one. */
 import type { CID } from 'multiformats/cid';
+import { noteGarbage } from '../../lib/threads/index.ts';
 import {
   type FetchFailure,
   type FetchSource,
@@ -96,7 +97,10 @@ async function fetchOne(
     onAttempt: (attempt) => record(attempt, states.get(attempt.peer)),
     ...options,
   });
-  if (fetched.kind === 'verified') return onBlock(block, fetched.bytes, fetched.peer);
+  if (fetched.kind === 'verified') {
+    await onBlock(block, fetched.bytes, fetched.peer);
+    return noteGarbage(fetched.bytes.length);
+  }
   const details = fetched.failures
     .slice(0, 4)
     .map(({ kind, peer, error }) =>

@@ -2,9 +2,11 @@
  * The folder that a version is pulled into. It is filled under a temporary name that includes the version, and renamed when
  * it is complete. So an interrupted pull can continue, and there is never an incomplete model under the final name.
  */
+import { closeSync, openSync, writeSync } from 'node:fs';
 import { mkdir, open, readFile, rename, stat, writeFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
-import { errorCode, realDisk, syncFolder, writeAt } from '../../lib/disk/index.ts';
+import { errorCode, realDisk, syncFolder } from '../../lib/disk/index.ts';
+import { noteGarbage } from '../../lib/threads/index.ts';
 import { chunksOfFiles, weightFilesOf } from '../../ml/learning/index.ts';
 import { chunkLength, type GetChunk, type Manifest, matches } from '../../network/chunks/index.ts';
 
@@ -75,11 +77,13 @@ export class PulledFolder {
   /** Writes a chunk. The caller has checked its bytes. */
   async write(chunk: number, bytes: Uint8Array): Promise<void> {
     const { file, offset } = this.#shards.locate(chunk);
-    const shard = await open(join(this.part, file), 'r+');
+    // Three trips to the thread pool would take longer than the write.
+    const shard = openSync(join(this.part, file), 'r+');
     try {
-      await writeAt(shard, bytes, offset);
+      for (let done = 0; done < bytes.length; )
+        done += writeSync(shard, bytes, done, bytes.length - done, offset + done);
     } finally {
-      await shard.close();
+      closeSync(shard);
     }
   }
 
@@ -153,6 +157,7 @@ async function readStart(path: string, maxBytes: number): Promise<Uint8Array> {
   try {
     await using file = await open(path, 'r');
     const { buffer, bytesRead } = await file.read(new Uint8Array(maxBytes), 0, maxBytes, 0);
+    noteGarbage(maxBytes);
     return buffer.subarray(0, bytesRead);
   } catch (error) {
     if (errorCode(error) === 'ENOENT') return new Uint8Array();

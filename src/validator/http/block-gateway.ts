@@ -1,5 +1,6 @@
 import type { FastifyInstance } from 'fastify';
 import { CID } from 'multiformats/cid';
+import { noteGarbage } from '../../lib/threads/index.ts';
 import { isBlockCid } from '../../network/chunks/index.ts';
 import { createServer } from '../json-server.ts';
 
@@ -48,6 +49,7 @@ export function createGateway(block: (cid: CID) => Promise<Uint8Array | undefine
       const bytes = isBlockCid(cid) ? await block(cid) : undefined;
       if (bytes === undefined)
         return answer(404, `This validator does not have block ${cid}. Another one may have it.`);
+      noteGarbage(bytes.length);
       return reply
         .type(RAW_BLOCK)
         .header('content-disposition', `attachment; filename="${cid}.bin"`)
