@@ -18,7 +18,7 @@ import type { Client } from '../thread/core/operation.ts';
 import type { Learner } from '../thread/learner.ts';
 import { OPERATIONS, type Operations } from '../thread/protocol.ts';
 import type { LearnerInit, Snapshot, TrainingSlot, Updated } from '../types.ts';
-import { type CodeEvaluation, EvaluationError, evaluationOf, orNaN } from './evaluation.ts';
+import { type CodeEvaluation, comparedFigureOf, EvaluationError, evaluationOf, orNaN } from './evaluation.ts';
 import { printedOf, warningsOfResult } from './result-checks.ts';
 import { checkSavedVersion, firstDifferentTensor } from './same-tensors.ts';
 
@@ -228,7 +228,8 @@ class CodeModel {
       // The newest result was measured a moment ago.
       const now = age < this.#age && rank !== undefined ? (await this.#evaluate(weights, age)).rank : rank;
       const mismatch = await this.#code.finish(weights, this.#roundOf(age), printedOf(best, evaluation, this.baseline));
-      const ranks = { first: this.baseline.rank, inItsRound: rank, now: mismatch === undefined ? now : undefined };
+      const [first, inItsRound] = [this.baseline, evaluation].map((one) => comparedFigureOf(one, best));
+      const ranks = { first, inItsRound, now: mismatch === undefined ? now : undefined };
       const warnings = warningsOfResult({ best, hasFirstWeights: weights.digest === this.#firstDigest, ...ranks });
       return { metrics: { ...metrics, ...otherMetrics }, warnings, mismatch };
     });

@@ -31,6 +31,10 @@ export function evaluationOf(result: CodeEvaluated, best: CodeBest | undefined, 
   };
 }
 
+/** The figure by which a result is compared with the first weights. That is the loss where nothing chooses the result. */
+export const comparedFigureOf = ({ rank, loss }: CodeEvaluation, best: CodeBest | undefined): number | undefined =>
+  best?.metric !== undefined || Number.isNaN(loss) ? rank : loss;
+
 export async function orNaN(evaluation: Promise<CodeEvaluation>, figure: 'rank' | 'harm'): Promise<number> {
   try {
     return (await evaluation)[figure] ?? Number.NaN;

@@ -30,6 +30,7 @@ async function setUp(trained: number, { isFinished = true, size = 1, ...init }: 
       return loss === 13 ? { error: 'unlucky' } : { loss: loss < 0 ? Number.NaN : loss, metrics: {}, otherMetrics: {} };
     },
     check: async () => undefined,
+    finish: async () => undefined,
   } as unknown as TrainingCode;
   const model = { uid: 'uid', name: 'model', spec, probeSeed: 1 };
   const learner = createCodeLearner(code, { model, partition: { index: 0, of: 2 }, ...init });
@@ -90,6 +91,17 @@ describe('the learner of code', () => {
   it('gives weights no loss if the code raises an error for them', async () => {
     expect((await (await setUp(1)).learner.score({ age: 1, tensors: filled(13) })).loss).toBeNaN();
   });
+
+  it.each([undefined, { mode: 'last' }] as const)(
+    'warns of a result that is worse than the start, with best %j',
+    async (best) => {
+      const model = { uid: 'uid', name: 'model', spec: { ...spec, code: { ...spec.code!, best } }, probeSeed: 1 };
+      const { learner } = await setUp(1, { model });
+      const warningsOf = async (loss: number) => (await learner.endRun({ age: 1, tensors: filled(loss) })).warnings;
+      expect(await warningsOf(5)).toEqual([expect.stringContaining('its loss is 5, and theirs 4')]);
+      expect(await warningsOf(3)).toEqual([]);
+    },
+  );
 
   it('refuses operations that need its graph', async () => {
     await expect((await setUp(1)).learner.predict([])).rejects.toThrow('A Model with code has no operation predict');
