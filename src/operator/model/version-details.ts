@@ -70,6 +70,7 @@ export function describeVersion(
   const lead =
     measuredLead(majority, cid) ??
     agreed((version) => version.lead && formatLead(version.lead)) ??
+    (hasAllLists ? medianLead(majority, (report) => listed(report)?.metrics && listed(report)?.lead) : undefined) ??
     (isJustMeasured ? undefined : recorded.lead) ??
     medianLead(majority, (report) => listed(report)?.lead) ??
     recorded.lead;

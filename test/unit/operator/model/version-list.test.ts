@@ -54,6 +54,17 @@ describe('the list of versions', () => {
       expect(status.versions?.[0]).toMatchObject({ metrics: { rmse: '10' }, lead: { value: '10', baseline: '20' } });
   });
 
+  it('has the lead of all sites for an earlier version too, whichever two have measured it first', () => {
+    const site = (node: string, loss: number) =>
+      validator(
+        node,
+        keeping([BAD, { ...EARLIER, metrics: { loss }, lead: { metric: 'loss', value: loss, baseline: 4 } }]),
+      );
+    const early = judged(modelWith(), [validator('a', keeping([BAD, version(700)])), site('b', 1), site('c', 3)]);
+    const { status } = judged(early, [site('a', 0.5), site('b', 1), site('c', 3)]);
+    expect(status.versions?.[1]).toMatchObject({ metrics: { loss: '1' }, lead: { value: '1' } });
+  });
+
   it('has the metrics of an earlier version on the present own rows, once all lists are here', () => {
     const lists = [0.2, 0.3, 0.4].map((accuracy) => keeping([BAD, { ...EARLIER, metrics: { accuracy } }]));
     const accuracyWith = (third: Partial<ModelReport>) =>
