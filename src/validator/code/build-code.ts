@@ -8,6 +8,7 @@ import { type LearnerInit, sha256OfJson, validationSha256Of } from '../../ml/lea
 import { type CharterModel, hasData } from '../../network/membership/index.ts';
 import type { ModelReport } from '../../network/overlay/index.ts';
 import type { ValidatorContext } from '../context/context.ts';
+import { claimOf } from '../learn/loops/common-rounds/certified.ts';
 import type { Tasks } from '../learn/model-tasks.ts';
 import type { Service } from '../service.ts';
 import type { Versions } from '../versions/versions.ts';
@@ -144,7 +145,10 @@ export function buildCode(components: CodeComponents): Code {
   const describeFinished = (model: CharterModel, age: number): Partial<ModelReport> => {
     const manifest = versions.stored.newest(model.uid)?.manifest;
     const firstAge = (manifest?.v === 2 ? manifest.epochsFrom?.age : undefined) ?? 0;
-    const lastAge = Math.min(manifest?.age ?? 0, firstAge + (model.spec.code?.rounds ?? Number.POSITIVE_INFINITY));
+    // The number of the last version is rounded up. Versions of 0.6.0 may name no round.
+    const lastAge =
+      (manifest && claimOf(manifest)?.state.result.age) ??
+      Math.min(manifest?.age ?? 0, firstAge + (model.spec.code?.rounds ?? Number.POSITIVE_INFINITY));
     const { best } = versions.reports.of(model);
     const { approved } = state.history.of(model.uid);
     const metrics = best?.metrics ?? (approved?.cid === best?.cid ? approved?.metrics : undefined);

@@ -75,6 +75,13 @@ test('pods train in step, survive a replacement, and leave a best version that o
   });
   expect(await refusal.text()).toContain('murmur pull digits');
 
+  // The code has named its 7 rounds, and the last version has the number 10.
+  await flock.stop('flock-0');
+  await fleet.apply({ ...modelWith({}), code: { tokenDigest, isFinished: true } });
+  await flock.start(birds[0]!);
+  const finished = await until('the end after a restart', ({ hasEnded, age }) => hasEnded && age > 0);
+  expect(finished.map(({ age }) => age)).toEqual([7, 7, 7]);
+
   await fleet.apply(modelWith({ rounds: 9 }, 2));
   await until('two more rounds', ({ hasEnded, age, certified }) => hasEnded && age === 9 && certified.age === 15);
   expect(rounds[0]!.slice(7)).toEqual([8, 9]);
