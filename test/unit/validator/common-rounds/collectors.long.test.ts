@@ -20,7 +20,8 @@ const code = { tokenDigest: createHash('sha256').update(TOKEN).digest('hex') };
 const learning = { commonRounds: {}, waitMilliseconds: 10, clip: 'none' };
 
 const tensorsOf = (data: Float32Array) => [{ name: 'w', shape: [SIZE], data }];
-const changeOf = (site: number, at: number): number => ((at * (site + 1)) % 11) - 5;
+/** Whole numbers would travel as bfloat16. */
+const changeOf = (site: number, at: number): number => 0.999 * (((at * (site + 1)) % 11) - 5);
 const rowsOf = (site: number): number => 10 + site;
 
 /** Trains to the end. @returns how far the result is from FedAvg, and the bytes that each site has sent in a round, in sizes of the weights */
