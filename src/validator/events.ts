@@ -12,6 +12,8 @@ export interface ValidatorEventMap {
   certified: [];
   /** A certified version has got its metrics, or another one is chosen as the best. */
   measured: [];
+  /** Common rounds have ended, and so has the copy of `learning.baseline`. Their result can get its final figures. */
+  finished: [];
   /** A process that computes the answers of own code has joined or gone. */
   servingPods: [];
   /** The weights of a peer were judged for a merge. */

@@ -5,6 +5,7 @@
 export * from './dht/provider-keys.ts';
 export type { AuditReport } from './gossip/audit-reports.ts';
 export * from './gossip/convictions.ts';
+export { finalResultsIn } from './gossip/final-results.ts';
 export * from './gossip/inventory.ts';
 export * from './gossip/messages.ts';
 export * from './gossip/models-in-turn.ts';

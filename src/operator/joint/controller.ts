@@ -14,6 +14,7 @@ import {
 } from '../../lib/kube/index.ts';
 import { exchangeAgreements } from '../../network/joint/index.ts';
 import { isSeat } from '../../network/membership/index.ts';
+import { finalResultsIn } from '../../network/overlay/index.ts';
 import { watchedAgreements } from '../agreements/record.ts';
 import { debtsOf, whyNotLeft } from '../chain/debts.ts';
 import type { ChainDependencies } from '../chain/followers.ts';
@@ -59,13 +60,21 @@ export function jointController(deps: ChainDependencies): Controller<Network> {
     ({ card, agreement, pending, connected, owners, endpoints, chain, debts }) => [
       ...[card, agreement, pending, connected, endpoints, debts],
       chain && { ...chain, block: 0, gasAccount: chain.gasAccount?.address },
-      owners?.map(({ name, connected: seats, blocked }) => [name, seats, blocked]),
+      owners?.map(({ name, connected: seats, blocked, models }) => [
+        name,
+        seats,
+        blocked,
+        models.map(({ bestVersion: best }) => best?.rows && best.cid),
+      ]),
     ],
     (_, before, next) => conditionEvents(WITH_EVENTS, before?.conditions, next.conditions),
   );
   const news = new Wakeups();
-  deps.reports.subscribe(({ from, network }, wakeups) => {
-    if (isSeat(from)) wakeups.add(news, network);
+  deps.reports.subscribe(({ from, network, report, before }, wakeups) => {
+    if (!isSeat(from)) return;
+    // `murmur network report` waits for these.
+    if (finalResultsIn(report).length > finalResultsIn(before).length) news.wake(network);
+    else wakeups.add(news, network);
   });
   const all: JointDependencies = {
     ...deps,

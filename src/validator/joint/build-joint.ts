@@ -40,7 +40,7 @@ export function buildJoint(components: JointComponents): Joint {
     monotonic,
   });
   overlay.subscribe('reports', (report, from) => {
-    if (roster.isOutsider(from)) otherOwners.onReport(from, report);
+    if (roster.isOutsider(from) && otherOwners.onReport(from, report)) events.emit('news');
     votingAges.onReport(from, report);
   });
   events.on('forgotten', (uid) => votingAges.forget(uid));

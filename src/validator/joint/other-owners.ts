@@ -1,6 +1,7 @@
 import { type Credit, creditOf, type Tally } from '../../network/audit/index.ts';
 import { type Charter, isSeat, type Member } from '../../network/membership/index.ts';
 import {
+  finalResultsIn,
   type ModelReport,
   type Overlay,
   type OwnerReport,
@@ -34,7 +35,9 @@ export class OtherOwners {
     this.#reports = new Neighbours(options.monotonic);
   }
 
-  onReport(from: string, report: Report): void {
+  /** @returns whether it has the final figures of a result that the last one lacked */
+  onReport(from: string, report: Report): boolean {
+    const known = finalResultsIn(this.report(from));
     const self = this.#options.overlay.peerId;
     const charter = this.#options.charter();
     this.#reports.onReport(from, report);
@@ -42,6 +45,7 @@ export class OtherOwners {
       if (peerId !== self || !charter?.models.some(({ uid }) => uid === model)) continue;
       this.#tallies.set(from, (this.#tallies.get(from) ?? new Map()).set(model, tally));
     }
+    return finalResultsIn(this.report(from)).some((cid) => !known.includes(cid));
   }
 
   /** The work of this seat on a model, as the foreign seats that report have seen it; undefined if none audits it. */

@@ -293,6 +293,7 @@ function modelTaskOptions(components: LearningComponents): Omit<ModelTaskOptions
     // Other owners and pay rely on the figures of each validator.
     sharesEvaluations: () => (charter()?.joint ?? charter()?.chain) === undefined,
     onFirstFigures: () => components.events.emit('news'),
+    onFinished: () => components.events.emit('finished'),
     trust: (peer) => trustInModels(reputation, peer, topology().peers()),
     isConvicted: (peer) => reputation.isConvicted(peer),
     send: async (peer, model, frame, signal, rows) => {

@@ -17,6 +17,7 @@ import {
 import type { LastWeights } from '../../ml/serving/index.ts';
 import { rollbacksOf, type TrainingModel } from '../../network/membership/index.ts';
 import { endsByVersions } from '../training-gate.ts';
+import { Wakeup } from '../wakeup.ts';
 import { POLL_MS } from './data/data-watch.ts';
 import { followExport } from './data/follow-export.ts';
 import { progressLogger } from './data/log-progress.ts';
@@ -76,6 +77,8 @@ export class ModelTask {
   readonly #deliveries: Deliveries;
   readonly #progress: TaskProgress;
   readonly #stop = new AbortController();
+  /** Woken when common rounds have ended. */
+  readonly #final: Wakeup;
   #model: TrainingModel;
   /** The CID that the version of `architecture.from` had in its former Model. */
   #pulledVersion: string | undefined;
@@ -113,6 +116,7 @@ export class ModelTask {
     this.#vetting = readsRows ? options.vetting?.() : undefined;
     this.runs = options.runs?.(() => this.#model);
     this.#options = options;
+    this.#final = new Wakeup(options.sleep);
     this.#log = options.log.child({ model: model.name });
     if (readsRows && model.spec.data.partition === 'own')
       this.ownData = new OwnData({ ...options, files: options.ownFiles?.(model), log: this.#log });
@@ -368,7 +372,9 @@ export class ModelTask {
       this.#every(EVALUATE_MS, end, () => this.#evaluate(learner)),
       ...(this.ownData ? [this.#followRows(learner, end)] : []),
       ...(endsByVersions(this.model.spec) ? [this.#keepEnd(save, end)] : []),
-      ...(this.alone === 'unfinished' ? [this.#every(EVALUATE_MS, end, () => this.#finishAlone(learner))] : []),
+      ...(this.alone === 'unfinished'
+        ? [this.#every(EVALUATE_MS, end, () => this.#finishAlone(learner), this.#final)]
+        : []),
       ...(this.sameData.mayChange ? [this.#every(POLL_MS, end, () => this.sameData.poll(end))] : []),
       ...(this.ownData
         ? [this.ownData.untilReplaced(end).then(() => end.aborted || this.#checkpoints.save(learner))]
@@ -421,6 +427,7 @@ export class ModelTask {
       if (result === 'unfinished') continue;
       if (result !== 'none') this.#progress.set({ alone: result.metrics });
       this.#alone = result;
+      this.#options.onFinished?.();
       break;
     }
     return EVALUATE_MS;
@@ -480,6 +487,7 @@ export class ModelTask {
         const isLast = taken.age - (this.runs?.epochsFrom?.age ?? 0) === taken.rounds;
         if (isLast) this.#evaluate(learner).catch(() => undefined);
       },
+      onFinal: () => (this.alone === 'unfinished' ? this.#final.wake() : this.#options.onFinished?.()),
       onTrained: ({ age }) => {
         widenHeap();
         this.#progress.trained(age);
@@ -492,11 +500,16 @@ export class ModelTask {
     return spec.serving?.version === (this.#pulledVersion ?? null);
   }
 
-  /** Calls `act` after each wait; the first wait is given, and each call returns the next. */
-  async #every(first: number, signal: AbortSignal, act: () => Promise<number>): Promise<void> {
+  /** Calls `act` after each wait; the first wait is given, and each call returns the next. `wakeup` ends one early. */
+  async #every(
+    first: number,
+    signal: AbortSignal,
+    act: () => Promise<number>,
+    wakeup = new Wakeup(this.#options.sleep),
+  ): Promise<void> {
     let wait = first;
     while (!signal.aborted) {
-      await this.#options.sleep(wait, signal).catch(() => undefined);
+      await wakeup.sleep(wait, signal);
       if (!signal.aborted) wait = await act();
     }
   }

@@ -41,6 +41,8 @@ export interface ModelTaskOptions
   readonly sharesEvaluations?: () => boolean;
   /** The model has its first figures, which the operator waits for. */
   readonly onFirstFigures?: () => void;
+  /** See the event `finished`. */
+  readonly onFinished?: () => void;
   /** Needed for Models with `learning.commonRounds`. */
   readonly commonLoop?: (task: CommonTask) => TrainingLoop;
   readonly hooks?: readonly LearnerHooks[];

@@ -89,6 +89,7 @@ export function buildVersions(components: VersionsComponents): Versions {
     log,
   });
   events.on('votingAge', (uid, age) => versions.advanceSeat(uid, age));
+  events.on('finished', () => versions.toMeasure.wake());
   events.on('forgotten', (uid) => versions.forget(uid));
   return versions;
 }
@@ -101,7 +102,7 @@ export const versionsService = ({ charter }: Pick<ValidatorContext, 'charter'>, 
     {
       what: 'measure versions',
       everyMs: 1_000,
-      wakeup: versions.certified,
+      wakeup: versions.toMeasure,
       run: (until) => versions.reports.measure(charter()?.models ?? [], until),
     },
   ],

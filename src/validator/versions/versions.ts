@@ -41,8 +41,8 @@ import { votingRulesOf } from './voting-rules.ts';
 export class Versions {
   readonly stored: StoredVersions;
   readonly reports: VersionReports;
-  /** Woken by each new certificate. */
-  readonly certified: Wakeup;
+  /** Woken by each new certificate, and at the end of a run. */
+  readonly toMeasure: Wakeup;
   readonly #options: VersionsOptions;
   readonly #certifier: Certifier;
   readonly #proposals: Proposals;
@@ -54,7 +54,7 @@ export class Versions {
   constructor(options: VersionsOptions) {
     this.#options = options;
     this.stored = options.stored;
-    this.certified = new Wakeup(options.world.sleep);
+    this.toMeasure = new Wakeup(options.world.sleep);
     this.#waits = new CertificateWaits(options.world.monotonic);
     const ownBest = new OwnBest(options);
     this.reports = new VersionReports({ ...options, ownBest, monotonic: options.world.monotonic });
@@ -383,7 +383,7 @@ export class Versions {
       await times.keepOnly(new Set(certificates.list().map((kept) => kept.version)));
     });
     this.#proposals.protected.decided(uid, age);
-    this.certified.wake();
+    this.toMeasure.wake();
     onCertified(certificate);
   }
 

@@ -83,6 +83,16 @@ describe('the topology of a seat', () => {
   });
 });
 
+describe('the final figures of another owner', () => {
+  it('are news once', () => {
+    const others = new OtherOwners({ ...seat(), monotonic: () => 0 });
+    const result = { cid: 'result', age: 5, updates: 5, metrics: { loss: 1 } };
+    const final = { ...result, certainty: { rows: 20, low: {}, high: {} } };
+    const areNews = [result, final, final].map((one) => others.onReport(peer(3), ofModel({ result: one })));
+    expect(areNews).toEqual([false, true, false]);
+  });
+});
+
 describe('ages in a joint network', () => {
   it('are proven by two owners, not by three seats of one', () => {
     const others = new OtherOwners({ ...seat(), monotonic: () => 0 });

@@ -41,6 +41,7 @@ type OfTask =
   | 'pinsFirst'
   | 'rowsAge'
   | 'isFailing'
+  | 'onFinal'
   | 'onTaken'
   | 'onTrained';
 
@@ -107,7 +108,10 @@ export function buildCommonLoops(components: CommonLoopComponents): (task: Commo
               Math.max(0, next.result.members.length - 1),
             );
       },
-      onFinal: () => events.emit('news'),
+      onFinal() {
+        task.onFinal();
+        events.emit('news');
+      },
     });
   };
 }
