@@ -139,5 +139,13 @@ function progressText(model: Model): string {
   if (round === 0 && !isCompleted) return 'waiting for the first round';
   const isOfRun = version?.certifiedBy !== undefined && version.age > (code?.firstAge ?? 0);
   const voters = isOfRun ? `certified by ${version.certifiedBy}` : '';
-  return [roundText(round, code?.rounds), metricsText(trainingMetricsOf(model)), voters].filter(Boolean).join('   ');
+  return [roundText(round, code?.rounds), figuresText(model), voters].filter(Boolean).join('   ');
+}
+
+function figuresText(model: Model): string {
+  const metrics = trainingMetricsOf(model);
+  if ((model.status?.code?.sites?.length ?? 0) < 2) return metricsText(metrics);
+  const { loss, ...others } = metrics;
+  const [worst, mean] = [metricsText(others), metricsText(loss === undefined ? {} : { loss })];
+  return [worst && `${worst} (worst site)`, mean && `${mean} (mean)`].filter(Boolean).join(', ');
 }

@@ -313,6 +313,13 @@ describe('murmur train with code, on a cluster with images', () => {
     expect(io.written.err()).toContain('round 15/15   accuracy 0.960, loss 0.140   certified by 2 of 2');
   });
 
+  it('says how the figures of several sites are combined', async () => {
+    const code = { ...completed.status!.code!, sites: [{ name: 'a' }, { name: 'b' }] };
+    const { follow, io } = await clusterWith([{ ...completed, status: { ...completed.status, code } }]);
+    await follow(false);
+    expect(io.written.err()).toContain('accuracy 0.960 (worst site), loss 0.140 (mean)');
+  });
+
   it('shows the wait for training pods as a problem only if it lasts', async () => {
     const since = { lastTransitionTime: '1970-01-01T00:00:00Z' };
     const waiting = modelWith({
