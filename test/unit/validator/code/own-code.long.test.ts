@@ -38,6 +38,20 @@ const learns =
     return { tensors: vector(...values.with(task.index!, 1)), result: { rows: 10 } };
   };
 
+test('a finished Model shows its last round after a restart, and not the number of its last version', async () => {
+  await using fleet = await fleetOf(1);
+  const { flock, birds, startPod, until } = fleet;
+  await fleet.apply(modelWith({}));
+  await flock.start(birds[0]!);
+  startPod(0, learns());
+  await until('the end', ({ hasEnded }) => hasEnded === true);
+  await flock.stop('flock-0');
+  await fleet.apply({ ...modelWith({}), code: { tokenDigest, isFinished: true } });
+  await flock.start(birds[0]!);
+  const [finished] = await until('the end after a restart', ({ hasEnded, age }) => hasEnded && age > 0);
+  expect(finished).toMatchObject({ age: 7, certified: { age: 10 } });
+});
+
 test('pods train in step, survive a replacement, and leave a best version that outlives them', async () => {
   await using fleet = await fleetOf(3);
   const { flock, birds, startPod, until } = fleet;
@@ -74,13 +88,6 @@ test('pods train in step, survive a replacement, and leave a best version that o
     body: '{"instances":[[1]]}',
   });
   expect(await refusal.text()).toContain('murmur pull digits');
-
-  // The code has named its 7 rounds, and the last version has the number 10.
-  await flock.stop('flock-0');
-  await fleet.apply({ ...modelWith({}), code: { tokenDigest, isFinished: true } });
-  await flock.start(birds[0]!);
-  const finished = await until('the end after a restart', ({ hasEnded, age }) => hasEnded && age > 0);
-  expect(finished.map(({ age }) => age)).toEqual([7, 7, 7]);
 
   await fleet.apply(modelWith({ rounds: 9 }, 2));
   await until('two more rounds', ({ hasEnded, age, certified }) => hasEnded && age === 9 && certified.age === 15);
