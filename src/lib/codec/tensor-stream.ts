@@ -4,6 +4,7 @@ import { bytesOfShapes, elementsOf, type NamedTensor, type TensorShape } from '.
 
 /** It fits into the cache of a core, and is hashed in a millisecond. */
 export const PIECE_BYTES = 1024 * 1024;
+const BYTES_IN_ONE_TURN = 8 * PIECE_BYTES;
 
 /** Tensors that need not fit into memory. */
 export interface TensorStream {
@@ -29,7 +30,7 @@ export const streamOf = ({ tensors, stream }: Weights): TensorStream =>
 /** Whoever hashes a large tensor would otherwise block the event loop until its end. */
 async function* cut(bytes: Uint8Array): AsyncIterable<Uint8Array> {
   for (let at = 0; at < bytes.length; at += PIECE_BYTES) {
-    if (at > 0) await nextTurn();
+    if (at > 0 && at % BYTES_IN_ONE_TURN === 0) await nextTurn();
     yield bytes.subarray(at, at + PIECE_BYTES);
   }
 }
