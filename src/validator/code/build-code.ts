@@ -145,7 +145,7 @@ export function buildCode(components: CodeComponents): Code {
   const describeFinished = (model: CharterModel, age: number): Partial<ModelReport> => {
     const manifest = versions.stored.newest(model.uid)?.manifest;
     const firstAge = (manifest?.v === 2 ? manifest.epochsFrom?.age : undefined) ?? 0;
-    // The number of the last version is rounded up. Versions of 0.6.0 may name no round.
+    // With a version every 5 rounds, a run of 7 rounds ends with version 10. Its manifest names round 7, unless 0.6.0 trained it without common rounds.
     const lastAge =
       (manifest && claimOf(manifest)?.state.result.age) ??
       Math.min(manifest?.age ?? 0, firstAge + (model.spec.code?.rounds ?? Number.POSITIVE_INFINITY));

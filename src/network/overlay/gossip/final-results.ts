@@ -1,6 +1,9 @@
 import type { Report } from './messages.ts';
 
-/** The CIDs of the results whose final figures a report has: once for the sender, and once for each other owner that it tells of. */
+/**
+ * The CID of a result, once for each owner whose final figures of it are in the report. Figures are final when they have their intervals.
+ * For example, if the sender and one other owner have measured version A, that gives [A, A]. So the list grows with each owner that finishes.
+ */
 export function finalResultsIn(report: Report | undefined): readonly string[] {
   const { models = [], owners = [] } = report ?? {};
   const results = [
