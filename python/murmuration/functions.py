@@ -13,7 +13,7 @@ from .protocol import Start, Trained, Trainer, serve_until_finish
 from .pulled import SERVED, misfit
 from .script import ALONE, needs_restart, restart, script_session
 from .serving import Batch, call_with, check_predict, is_serving, serve_requests
-from .tensors import Weights, as_float32, first_difference, shapes_of
+from .tensors import Weights, as_float32, bfloat16_in, first_difference, shapes_of
 
 Train = Callable[[Weights, int], Weights | Trained]
 Evaluate = Callable[[Weights], Mapping[str, float] | float | None]
@@ -39,7 +39,7 @@ def serve(
     Outside a training pod, this trains alone for `rounds` rounds, or for one, and returns the weights.
     """
     trainer = _Functions(_copy(as_float32(weights)), train, evaluate, rounds, state)
-    trainer.facts = check_predict(predict)
+    trainer.facts = {**check_predict(predict), "bfloat16": bfloat16_in(weights)}
     if predict is not None and is_serving():
         serve_requests(_Predictor(trainer.weights, predict))
     if validation is not None:

@@ -82,6 +82,7 @@ class Session:
         self._dependence = Dependence(self._figure_of)
         self._evaluation: Generator[Weights, Result, Result] | None = None
         # What the present round has begun from or its task's id, and the same with the result of the last one.
+        self._bfloat16: frozenset[str] = frozenset()
         self._begun_from: object = None
         self._trained: tuple[object, Message] | None = None
         self.start = Start()
@@ -106,16 +107,17 @@ class Session:
     ) -> None:
         """Keeps a copy of the first weights, since `start` comes again whenever the validator has restarted.
 
-        `facts` are further fields of its result.
+        `facts` are further fields of its result. Among them, `bfloat16` names the tensors that are sent in that type.
         """
         if rounds is not None and (int(rounds) != rounds or rounds < 1):
             raise CodeError(f"The code asks for {rounds!r} rounds. Ask for a whole number of at least 1.")
         converted = as_float32(weights)
         self._weight_count = sum(tensor.size for tensor in converted.values())
         self._shapes = shapes_of(converted)
-        fields = {"rounds": None if rounds is None else int(rounds), **(facts or {})}
+        fields: dict[str, Any] = {"rounds": None if rounds is None else int(rounds), **(facts or {})}
+        self._bfloat16 = frozenset(fields.pop("bfloat16", ()))
         self._trained = None
-        self._first = (_without_none(fields), _body_of(converted))
+        self._first = (_without_none(fields), _body_of(converted, self._bfloat16))
         self._copy_first_if_they_fit()
 
     def offer_to_finish(self) -> dict[str, Any]:
@@ -146,7 +148,7 @@ class Session:
         result |= {"finished": True} if finished else {}
         if loss is not None:
             result["loss"] = finite_or_none(loss)
-        body = _body_of(converted)
+        body = _body_of(converted, self._bfloat16)
         if self._outputs is not None:
             self._outputs.send()
             result |= _without_none({"idle": idle or None, "usesGpu": uses_gpu(), "metrics": few_of(metrics)})
@@ -313,9 +315,9 @@ def _whole_rows(rows: float) -> int:
     return round(float(rows))
 
 
-def _body_of(weights: Weights) -> list[memoryview]:
+def _body_of(weights: Weights, bfloat16: frozenset[str]) -> list[memoryview]:
     """In the order of their names, the validator can hash tensors while they arrive."""
-    return encode({name: weights[name] for name in sorted(weights)})
+    return encode({name: weights[name] for name in sorted(weights)}, bfloat16=bfloat16)
 
 
 def _copied(pieces: Sequence[memoryview]) -> list[memoryview]:

@@ -4,7 +4,7 @@ import hashlib
 import json
 import math
 import os
-from collections.abc import Iterable, Mapping
+from collections.abc import Collection, Iterable, Mapping
 from pathlib import Path
 from typing import Any
 
@@ -18,7 +18,7 @@ Weights = dict[str, NDArray[Any]]
 
 _FLOAT32 = np.dtype("<f4")
 _LENGTH_BYTES = 8
-# Validators take only the first. The others are for the tensors that stay at a site.
+# Validators take only the first, and BF16. The others are for the tensors that stay at a site.
 _TYPES: dict[str, np.dtype[Any]] = {
     "F32": _FLOAT32,
     "I64": np.dtype("<i8"),
@@ -48,24 +48,40 @@ def as_float32(weights: Mapping[str, Any]) -> Weights:
     return converted
 
 
-def encode(weights: Mapping[str, Any], metadata: Mapping[str, str] | None = None) -> list[memoryview]:
-    """Returns the pieces of a safetensors file. They share their memory with the tensors that are float32."""
+def bfloat16_in(weights: Mapping[str, Any]) -> list[str]:
+    """Returns the names of the tensors of PyTorch, JAX or NumPy that have this type."""
+    return [name for name, tensor in weights.items() if str(getattr(tensor, "dtype", "")).endswith("bfloat16")]
+
+
+def encode(
+    weights: Mapping[str, Any], metadata: Mapping[str, str] | None = None, bfloat16: Collection[str] = ()
+) -> list[memoryview]:
+    """Returns the pieces of a safetensors file. They share their memory with the tensors that stay float32.
+
+    Those named in `bfloat16` get that type, if it loses nothing.
+    """
     header: dict[str, object] = {} if metadata is None else {"__metadata__": dict(metadata)}
     pieces: list[memoryview] = []
     offset = 0
     for name, tensor in weights.items():
         dtype = _TYPE_OF_KIND.get(np.asarray(tensor).dtype.kind, "F32")
         array = np.asarray(tensor, _TYPES[dtype], order="C")
-        header[name] = {"dtype": dtype, "shape": array.shape, "data_offsets": [offset, offset + array.nbytes]}
-        pieces.append(array.reshape(-1).view(np.uint8).data)
-        offset += array.nbytes
+        numbers = array.reshape(-1)
+        if name in bfloat16 and not (halves := numbers.view("<u2"))[::2].any():
+            dtype, numbers = "BF16", halves[1::2].copy()
+        header[name] = {"dtype": dtype, "shape": array.shape, "data_offsets": [offset, offset + numbers.nbytes]}
+        pieces.append(numbers.view(np.uint8).data)
+        offset += numbers.nbytes
     text = json.dumps(header, separators=(",", ":")).encode()
     text += b" " * (-len(text) % _LENGTH_BYTES)
     return [memoryview(len(text).to_bytes(_LENGTH_BYTES, "little") + text), *pieces]
 
 
 def decode(data: bytearray | memoryview) -> Weights:
-    """Returns writable tensors that share their memory with `data`. Raises ValueError if it is malformed."""
+    """Returns writable tensors. Raises ValueError if `data` is malformed.
+
+    They share their memory with it, except for those in bfloat16, which become float32.
+    """
     start = _LENGTH_BYTES + int.from_bytes(data[:_LENGTH_BYTES], "little")
     if start > len(data):
         raise ValueError("the header is longer than the file")
@@ -74,13 +90,17 @@ def decode(data: bytearray | memoryview) -> Weights:
         for name, entry in json.loads(bytes(data[_LENGTH_BYTES:start])).items():
             if name == "__metadata__":
                 continue
-            if (dtype := _TYPES.get(entry["dtype"])) is None:
-                raise ValueError(f"the tensor {name} has the type {entry['dtype']} instead of F32")
+            is_half = entry["dtype"] == "BF16"
+            if (dtype := np.dtype("<u2") if is_half else _TYPES.get(entry["dtype"])) is None:
+                raise ValueError(f"the tensor {name} has the type {entry['dtype']} instead of F32 or BF16")
             begin, end = entry["data_offsets"]
             count = math.prod(entry["shape"])
             if not 0 <= begin <= end <= len(data) - start or end - begin != count * dtype.itemsize:
                 raise ValueError(f"the bytes of the tensor {name} do not fit its shape")
-            weights[name] = np.frombuffer(data, dtype, count, start + begin).reshape(entry["shape"])
+            numbers = np.frombuffer(data, dtype, count, start + begin)
+            if is_half:
+                numbers = np.left_shift(numbers, 16, dtype=np.uint32).view(np.float32)
+            weights[name] = numbers.reshape(entry["shape"])
     except (AttributeError, KeyError, TypeError) as error:
         raise ValueError("the header does not describe tensors") from error
     return weights
@@ -95,7 +115,7 @@ def load_weights(path: str | os.PathLike[str]) -> Weights:
     try:
         return decode(data)
     except ValueError as error:
-        raise CodeError(f"{file} cannot be read as float32 safetensors: {error}. Pull the Model again.") from None
+        raise CodeError(f"{file} cannot be read as safetensors: {error}. Pull the Model again.") from None
 
 
 def digest_of(tensors: Iterable[tuple[str, NDArray[Any]]]) -> str:

@@ -22,6 +22,14 @@ def test_tensors_are_those_of_the_safetensors_library() -> None:
         np.testing.assert_array_equal(ours[name], np.float32(tensor), strict=True)
 
 
+def test_tensors_are_sent_as_bfloat16_only_if_that_loses_nothing() -> None:
+    tensors = {"half": np.float32([[1, -2.5, 256]]), "fine": np.float32([257]), "other": np.float32([1])}
+    pieces = encode(tensors, bfloat16=["half", "fine"])
+    assert [piece.nbytes for piece in pieces[1:]] == [6, 4, 4]
+    for name, tensor in decode(bytearray().join(pieces)).items():
+        np.testing.assert_array_equal(tensor, tensors[name], strict=True)
+
+
 def test_float32_tensors_are_not_copied() -> None:
     tensor = np.ones(4, np.float32)
     assert np.shares_memory(np.asarray(encode({"w": tensor})[1]), tensor)

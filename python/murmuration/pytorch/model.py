@@ -16,7 +16,7 @@ from ..layout import adopt, changed_before, choose_layout, known_tensors
 from ..merging import Merging, from_floats, shape_as_floats, to_floats
 from ..pulled import frozen_digest_in, load_with_local, misfit, other_base
 from ..script import settings
-from ..tensors import Weights, digest_of, first_difference
+from ..tensors import Weights, bfloat16_in, digest_of, first_difference
 from .adapter import adapter_of, is_of_peft
 from .constants import ConstantWatch
 from .copies import shift_copies
@@ -91,6 +91,7 @@ class TorchModel:
 
     def facts(self) -> dict[str, Any]:
         facts = {"frozen": self.frozen_digest(), "adapter": adapter_of(self._model, self.shapes), **self._more_facts}
+        facts["bfloat16"] = bfloat16_in(tensors_of(self._model)) or None
         return {**{name: value for name, value in facts.items() if value is not None}, **self._layout.facts()}
 
     def parameters(self) -> dict[str, Any]:

@@ -6,6 +6,7 @@ import pytest
 from scripted_validator import SAMPLES, ScriptedValidator, write_pulled
 
 import murmuration
+from murmuration.tensors import encode
 
 torch = pytest.importorskip("torch")
 nn = torch.nn
@@ -120,6 +121,16 @@ def test_the_digest_follows_only_frozen_parameters() -> None:
     assert wrap(model).frozen_digest() == digest
     model[0].bias.data += 1
     assert wrap(model).frozen_digest() != digest
+
+
+def test_a_model_in_bfloat16_is_sent_in_that_type() -> None:
+    library = pytest.importorskip("safetensors.torch")
+    model = mixed_model()
+    model[1].float()
+    wrapped = wrap(model)
+    sent = library.load(b"".join(encode(wrapped.weights(), bfloat16=wrapped.facts()["bfloat16"])))
+    assert (sent["3.weight"].dtype, sent["1.weight"].dtype) == (torch.bfloat16, torch.float32)
+    assert torch.equal(sent["3.weight"], model[3].weight)
 
 
 def test_an_evaluation_keeps_modes_generators_and_counters() -> None:

@@ -1,5 +1,5 @@
 /** The files for the weights of a Model with code. */
-import type { TensorStream } from '../../lib/codec/index.ts';
+import type { TypedStream } from '../../lib/codec/index.ts';
 import { streamSafetensors } from '../../ml/pretrained/index.ts';
 import { adapterFiles, adapterOf } from './code-adapter.ts';
 import { commonTensors } from './code-marks.ts';
@@ -8,8 +8,8 @@ import type { PulledFile } from './folder.ts';
 
 export const CODE_WEIGHTS_FILE = 'model.safetensors';
 
-/** The last one is the one to open. */
-export async function codeFiles(all: TensorStream, description: CodeDescription): Promise<readonly PulledFile[]> {
+/** The last one is the one to open. @param all float32 numbers, with the types that they get in the files */
+export async function codeFiles(all: TypedStream, description: CodeDescription): Promise<readonly PulledFile[]> {
   const [{ common, hasOwn }, adapter] = [await commonTensors(all), adapterOf(description)];
   const weights = { name: CODE_WEIGHTS_FILE, content: streamSafetensors(common, metadataOf(description, hasOwn)) };
   return [...(adapter === undefined ? [] : adapterFiles(adapter, common)), weights];

@@ -48,7 +48,7 @@ export type Format = keyof typeof FORMATS;
 
 const WEIGHTS_OF_CODE = {
   file: CODE_WEIGHTS_FILE,
-  usage: (path: string) => `murmuration.load(model, '${path}')   for PyTorch, or safetensors.numpy.load_file`,
+  usage: (path: string) => `murmuration.load(model, '${path}')   for PyTorch, or murmuration.load_weights for NumPy`,
 } as const;
 
 /** The file that a library opens, and how. */
@@ -117,7 +117,8 @@ export interface Exported extends Pick<PulledVersion, 'manifest' | 'description'
 export async function formatFiles(format: Format, pulled: Exported, folder: string): Promise<readonly PulledFile[]> {
   const { manifest, description, model, version, release } = pulled;
   const getChunk = chunksInFolder(folder, manifest);
-  if (isOfCode(description)) return codeFiles(streamOfVersion(manifest, getChunk), description);
+  if (isOfCode(description))
+    return codeFiles({ ...streamOfVersion(manifest, getChunk), shapes: manifest.tensors }, description);
   if (format === 'tfjs') return tfjsFiles(pulled, description);
   const tensors = await assemble(manifest, getChunk);
   const metadata = { version, task: description.task, classes: JSON.stringify(classNamesOf(description)) };

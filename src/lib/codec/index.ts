@@ -2,6 +2,7 @@
 // trees, and the type, size and byte order of tensors.
 // Every module may import this file. It imports no other module, and no other module imports a CBOR library.
 
+export * from './bfloat16.ts';
 export * from './bitmap.ts';
 export * from './checked.ts';
 export { jsonIfValid } from './json.ts';

@@ -1,5 +1,5 @@
 import type { CodeMethod, Metrics } from '../../api/index.ts';
-import type { TensorStream } from '../../lib/codec/index.ts';
+import type { TensorStream, TensorTypes } from '../../lib/codec/index.ts';
 import type { PartitionSlot } from '../data/index.ts';
 import type { ReceivedWeights } from './model/held-weights.ts';
 
@@ -75,4 +75,7 @@ export interface RunEnd {
 }
 
 /** What is known of the code once it has started. */
-export type CodeFacts = Omit<CodeStarted, 'weights'>;
+export interface CodeFacts extends Omit<CodeStarted, 'weights'> {
+  /** Of the first weights. */
+  readonly types?: TensorTypes;
+}

@@ -96,6 +96,8 @@ export interface Updated {
   readonly end?: 'now' | 'earlier';
   /** With `learning.weighByRows`: the number of training rows. */
   readonly rows?: number;
+  /** With `code`: the TensorTypes of the trained weights. */
+  readonly types?: string;
   /** With `code`: the number of rounds of the run, if it is known. */
   readonly rounds?: number;
   /** With `code` in common rounds: the code had nothing left to train, so there are no weights to offer. */

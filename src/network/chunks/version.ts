@@ -1,15 +1,19 @@
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import type { CID } from 'multiformats/cid';
 import {
+  bytesOfShapes,
   elementsOf,
+  isBfloat16,
   littleEndian,
   MalformedError,
   type NamedTensor,
+  storedBytesOf,
   type TensorStream,
+  type TypedShape,
   tensorsIn,
   type Weights,
+  widenedStream,
 } from '../../lib/codec/index.ts';
-import type { StoredFile } from '../../lib/disk/index.ts';
 import { cidOf, matches } from './cid.ts';
 import { WrongBytesError } from './errors.ts';
 import {
@@ -22,6 +26,7 @@ import {
   type Provenance,
 } from './manifest.ts';
 import { merkleRoot } from './merkle.ts';
+import { losslessTypes, type ReadableFile, typedFile } from './typed-file.ts';
 
 /** After hashing this much, other work gets a turn of the event loop. */
 const HASHED_AT_ONCE = 16 * 1024 * 1024;
@@ -47,7 +52,7 @@ export interface VersionInput {
 
 /** The same without the numbers. */
 export interface VersionOutline extends Omit<VersionInput, 'tensors'> {
-  readonly tensors: readonly Pick<NamedTensor, 'name' | 'shape'>[];
+  readonly tensors: readonly TypedShape[];
 }
 
 export interface BuiltVersion<Chunks = readonly Block[]> {
@@ -68,22 +73,34 @@ export async function buildVersionInSteps(input: VersionInput): Promise<BuiltVer
   return withChunks(input, await inSteps(chunksOf(input), input));
 }
 
-/** The same for weights in a file, of which it holds no copy. The file must stay open until the chunks have been read. */
+/**
+ * The same for float32 weights in a file, of which it holds no copy. The file must stay open until the chunks have been read.
+ * A tensor gets the type bfloat16 if the outline asks for it, and if that loses nothing.
+ */
 export async function buildVersionOfFile(
   outline: VersionOutline,
-  file: StoredFile,
+  floats: ReadableFile,
 ): Promise<BuiltVersion<Iterable<Block>>> {
+  const tensors = await losslessTypes(floats, outline.tensors);
+  const file = typedFile(floats, tensors);
   const memory = new Uint8Array(outline.chunkBytes ?? DEFAULT_CHUNK_BYTES);
   function* cids(): Iterable<CID> {
     for (let at = 0, { bytes } = file; at < bytes; at += memory.length)
       yield cidOf(memory.subarray(0, file.read(at, memory)));
   }
-  const version = versionOf(outline, await inSteps(cids(), outline));
-  return { ...version, chunks: chunksIn(file, version.manifest) };
+  const version = versionOf({ ...outline, tensors }, await inSteps(cids(), outline));
+  return { ...version, chunks: chunksIn(floats, version.manifest) };
 }
 
-/** Cuts a file as the manifest says. The chunks are not checked against their CIDs. */
-export function* chunksIn(file: StoredFile, manifest: Manifest): Iterable<Block> {
+/** Whether a version with the types of this manifest can have all bits of these float32 weights. */
+export async function canHold({ tensors }: Manifest, floats: ReadableFile): Promise<boolean> {
+  if (bytesOfShapes(tensors) !== floats.bytes) return false;
+  return (await losslessTypes(floats, tensors)).every(({ dtype }, at) => dtype === tensors[at]?.dtype);
+}
+
+/** Cuts float32 weights as the manifest says. The chunks are not checked against their CIDs. */
+export function* chunksIn(floats: ReadableFile, manifest: Manifest): Iterable<Block> {
+  const file = typedFile(floats, manifest.tensors);
   for (const [index, cid] of manifest.chunks.entries()) {
     const bytes = new Uint8Array(chunkLength(manifest, index));
     file.read(index * manifest.chunkBytes, bytes);
@@ -115,21 +132,20 @@ function withChunks(input: VersionInput, chunks: readonly Block[]): BuiltVersion
 
 function versionOf(input: VersionOutline, cids: CID[]): Omit<BuiltVersion, 'chunks'> {
   const chunkBytes = input.chunkBytes ?? DEFAULT_CHUNK_BYTES;
-  const bytesOf = (shape: readonly number[]): number => Float32Array.BYTES_PER_ELEMENT * elementsOf(shape);
   const { provenance } = input;
   const manifestBlock = encodeManifest({
     ...(provenance === undefined ? { v: 1 } : { v: 2, ...provenance, merkleRoot: merkleRoot(cids) }),
     model: input.model,
     network: input.network,
     age: input.age,
-    tensors: input.tensors.map(({ name, shape }) => ({
-      name,
-      shape: [...shape],
-      dtype: 'float32',
-      bytes: bytesOf(shape),
+    tensors: input.tensors.map((tensor) => ({
+      name: tensor.name,
+      shape: [...tensor.shape],
+      dtype: isBfloat16(tensor) ? 'bfloat16' : 'float32',
+      bytes: storedBytesOf(tensor),
     })),
     chunkBytes,
-    bytes: input.tensors.reduce((sum, { shape }) => sum + bytesOf(shape), 0),
+    bytes: input.tensors.reduce((sum, tensor) => sum + storedBytesOf(tensor), 0),
     chunks: cids,
     ...(input.parent === undefined ? {} : { parent: input.parent }),
   });
@@ -163,14 +179,13 @@ export async function* checkedChunks(manifest: Manifest, getChunk: GetChunk): As
 }
 
 /**
- * The tensors of a version. Every chunk is checked against its CID when it is read, which throws MissingChunkError or WrongBytesError.
- * @throws MalformedError if a tensor is not float32
+ * The tensors of a version as float32. Every chunk is checked against its CID when it is read, which throws MissingChunkError or WrongBytesError.
+ * @throws MalformedError if a tensor is neither float32 nor bfloat16
  */
 export function streamOfVersion(manifest: Manifest, getChunk: GetChunk): TensorStream {
-  const other = manifest.tensors.find(({ dtype }) => dtype !== 'float32');
+  const other = manifest.tensors.find((tensor) => tensor.dtype !== 'float32' && !isBfloat16(tensor));
   if (other !== undefined) throw new MalformedError('a version', `tensor ${other.name} is ${other.dtype}, not float32`);
-  const shapes = manifest.tensors.map(({ name, shape }) => ({ name, shape }));
-  return { shapes, pieces: () => checkedChunks(manifest, getChunk) };
+  return widenedStream({ shapes: manifest.tensors, pieces: () => checkedChunks(manifest, getChunk) });
 }
 
 /** The same in memory. */

@@ -1,6 +1,13 @@
 /** Safetensors as the body of a message, which is never whole in memory. All that a pod sends is hostile until checked here. */
 import type { FastifyReply } from 'fastify';
-import { bytesOfShapes, pieceReader, type TensorShape, type TensorStream } from '../../lib/codec/index.ts';
+import {
+  bytesOfShapes,
+  pieceReader,
+  type TensorShape,
+  type TypedStream,
+  typesOf,
+  widenedStream,
+} from '../../lib/codec/index.ts';
 import type { SizedStream } from '../../lib/disk/index.ts';
 import { CodeFailedError, type ReceivedWeights, receiveWeights } from '../../ml/learning/index.ts';
 import { PretrainedError, parseSafetensorsHeader } from '../../ml/pretrained/index.ts';
@@ -40,10 +47,11 @@ export interface Place {
 
 /** @returns the tensors, sorted by name @throws CodeFailedError, BrokenBodyError, VolumeFullError, or the disk's error */
 export async function receiveBody(body: Body, place: Place, isWanted = () => true): Promise<ReceivedWeights> {
-  const stream = await openTensors(body.bytes, partsOf(body, isWanted));
-  const sorted = stream.shapes.toSorted((a, b) => (a.name < b.name ? -1 : 1));
+  const sent = await openTensors(body.bytes, partsOf(body, isWanted));
+  const [stream, byName] = [widenedStream(sent), (a: TensorShape, b: TensorShape) => (a.name < b.name ? -1 : 1)];
+  const sorted = stream.shapes.toSorted(byName);
   place.check(sorted, bytesOfShapes(sorted) / 4);
-  return receiveWeights(place.folder, stream, sorted);
+  return { ...(await receiveWeights(place.folder, stream, sorted)), types: typesOf(sent.shapes.toSorted(byName)) };
 }
 
 async function* partsOf({ parts }: Body, isWanted: () => boolean): AsyncIterable<Uint8Array> {
@@ -54,7 +62,7 @@ async function* partsOf({ parts }: Body, isWanted: () => boolean): AsyncIterable
   }
 }
 
-async function openTensors(bytes: number, parts: AsyncIterable<Uint8Array>): Promise<TensorStream> {
+async function openTensors(bytes: number, parts: AsyncIterable<Uint8Array>): Promise<TypedStream> {
   const { fill, rest } = pieceReader(parts);
   // The header is read from its start to its end, and zeros follow a body that is too short for its length.
   const read = async (from: number, length: number): Promise<Buffer> => {
@@ -67,14 +75,20 @@ async function openTensors(bytes: number, parts: AsyncIterable<Uint8Array>): Pro
   });
   for (const { name, dtype } of entries) {
     const shown = JSON.stringify(name.slice(0, 64));
-    if (dtype !== 'F32') throw new CodeFailedError(`The code has sent tensor ${shown} as ${dtype}. Send it as F32.`);
+    if (dtype !== 'F32' && dtype !== 'BF16')
+      throw new CodeFailedError(`The code has sent tensor ${shown} as ${dtype}. Send it as F32 or BF16.`);
     if (name === '' || Buffer.byteLength(name) > MAX_NAME_BYTES)
       throw new CodeFailedError(`The name of tensor ${shown} must have 1 to ${MAX_NAME_BYTES} bytes.`);
   }
   if (bytesOfShapes(entries) === 0) throw new CodeFailedError('The code has sent no weights.');
   if (entries.length > MAX_TENSORS)
     throw new CodeFailedError(`The code has sent ${entries.length} tensors, but the limit is ${MAX_TENSORS}.`);
-  return { shapes: entries.map(({ name, shape }) => ({ name, shape })), pieces: rest };
+  const shapes = entries.map(({ name, shape, dtype }) => ({
+    name,
+    shape,
+    dtype: dtype === 'F32' ? 'float32' : 'bfloat16',
+  }));
+  return { shapes, pieces: rest };
 }
 
 /** Answers with a stream. If reading it fails, the connection ends, and the client asks again. */

@@ -1,6 +1,6 @@
 import type { CID } from 'multiformats/cid';
 import { hasCommonRounds, hasOwnProbe } from '../../api/index.ts';
-import { MalformedError } from '../../lib/codec/index.ts';
+import { MalformedError, withTypes } from '../../lib/codec/index.ts';
 import type { Learner } from '../../ml/learning/index.ts';
 import {
   type Block,
@@ -71,7 +71,8 @@ export class Proposals {
     const content = contentOfRound(height, context);
     using file = content && rounds?.open(content.weights.digest);
     if (rounds === undefined || content === undefined || file === undefined) return undefined;
-    const outline = { ...this.#headOf(model, height), tensors: rounds.shapes, provenance: content.provenance };
+    const tensors = withTypes(rounds.shapes, this.#options.task(model.uid)?.learner?.code?.types);
+    const outline = { ...this.#headOf(model, height), tensors, provenance: content.provenance };
     const built = await buildVersionOfFile(outline, file);
     if (this.#options.task(model.uid)?.run !== context.run) return undefined;
     const version = await this.#store(model, height, built);

@@ -1,8 +1,15 @@
 /** The versions of a Model with `learning.commonRounds`. A vote says that a quorum has decided on these weights, and needs no loss. */
 import { deepEqual } from '../../lib/base/index.ts';
-import { streamOf, type Weights } from '../../lib/codec/index.ts';
+import { isBfloat16, streamOf, type Weights } from '../../lib/codec/index.ts';
 import type { Snapshot } from '../../ml/learning/index.ts';
-import { type ChunkStore, chunksIn, type Manifest, type Provenance, updatesOf } from '../../network/chunks/index.ts';
+import {
+  type ChunkStore,
+  canHold,
+  chunksIn,
+  type Manifest,
+  type Provenance,
+  updatesOf,
+} from '../../network/chunks/index.ts';
 import { certifiedOf, claimOf, weightsOf } from '../learn/loops/common-rounds/certified.ts';
 import type { Measured, State } from '../learn/loops/common-rounds/rules/state.ts';
 import type { CommonRounds } from '../learn/loops/common-rounds/types.ts';
@@ -51,7 +58,7 @@ export async function storeOwnChunks(
   const claim = claimOf(manifest);
   if (claim === undefined || !rounds?.proves(claim)) return false;
   using file = rounds.open(weightsOf(manifest)?.digest ?? '');
-  if (file?.bytes !== manifest.bytes) return false;
+  if (file === undefined || !(await canHold(manifest, file))) return false;
   await store.putAll(chunksIn(file, manifest));
   return true;
 }
@@ -98,8 +105,11 @@ export async function checkRound(
     (manifest.epochsFrom?.age ?? state.firstAge) !== state.firstAge
   )
     return 'it names other ages than its round';
+  // Only the files that are pulled for code have a choice of types.
+  const isOfCode = manifest.description.code !== undefined;
   const fits =
-    deepEqual(shapesOf(manifest.tensors), rounds.shapes) && manifest.tensors.every(({ dtype }) => dtype === 'float32');
+    deepEqual(shapesOf(manifest.tensors), rounds.shapes) &&
+    manifest.tensors.every((tensor) => tensor.dtype === 'float32' || (isOfCode && isBfloat16(tensor)));
   const isResult = fits && (read === undefined || (await digestOf(streamOf(await read()).pieces())) === weights.digest);
   return isResult ? undefined : 'its weights are not the result of its round';
 }

@@ -145,7 +145,7 @@ class CodeModel {
     this.#firstDigest = first.digest;
     this.baseline = await this.#inTurn(() => this.#checked(first, 0, 'the first weights'));
     await this.load(resume ?? { age: 0, tensors: [], stream: first });
-    this.facts = facts;
+    this.facts = { ...facts, types: own.types };
   }
 
   repartition(slot: TrainingSlot): void {
@@ -187,6 +187,7 @@ class CodeModel {
       if (isFinished) this.#finishedAfter = isIdle ? round - 1 : round;
       return {
         ...{ age, loss },
+        ...(weights?.types && { types: weights.types }),
         ...(weighsByRows(this.#spec) && rows !== undefined && { rows }),
         ...(isIdle && (weights === undefined || this.#endsBy(age - 1) ? { isEmpty: true } : { rows: 0 })),
       };

@@ -10,6 +10,7 @@ import {
   pieceReader,
   type TensorShape,
   type TensorStream,
+  type TensorTypes,
 } from '../../../lib/codec/index.ts';
 import {
   isVolumeFull,
@@ -77,6 +78,8 @@ export interface ReceivedWeights extends HeldWeights {
   readonly file: string | undefined;
   /** A tensor with a number that is NaN or infinite. */
   readonly broken: TensorShape | undefined;
+  /** Those in which the code has sent them. They are held as float32. */
+  readonly types?: TensorTypes;
 }
 
 /**

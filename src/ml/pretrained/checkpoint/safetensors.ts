@@ -2,11 +2,13 @@ import { basename } from 'node:path';
 import { z } from 'zod';
 import { isRecord } from '../../../lib/base/index.ts';
 import {
-  bytesOfShapes,
+  isBfloat16,
   littleEndian,
   type NamedTensor,
-  type TensorShape,
-  type TensorStream,
+  narrowedPieces,
+  storedBytesOf,
+  type TypedShape,
+  type TypedStream,
 } from '../../../lib/codec/index.ts';
 import type { SizedStream } from '../../../lib/disk/index.ts';
 import { openStoredFile } from '../../../lib/disk/index.ts';
@@ -98,25 +100,26 @@ export function encodeSafetensors(
 
 /** The same as a stream, which can be read as often as that of the tensors. */
 export function streamSafetensors(
-  { shapes, pieces }: TensorStream,
+  { shapes, pieces }: TypedStream,
   metadata: Readonly<Record<string, string>> = {},
 ): SizedStream {
   const header = headerOf(shapes, metadata);
   return {
-    bytes: header.length + bytesOfShapes(shapes),
+    bytes: shapes.reduce((bytes, tensor) => bytes + storedBytesOf(tensor), header.length),
     async *[Symbol.asyncIterator]() {
       yield header;
-      yield* pieces();
+      yield* narrowedPieces({ shapes, pieces });
     },
   };
 }
 
-function headerOf(shapes: readonly TensorShape[], metadata: Readonly<Record<string, string>>): Uint8Array {
+function headerOf(shapes: readonly TypedShape[], metadata: Readonly<Record<string, string>>): Uint8Array {
   let end = 0;
   const entries = shapes.map((tensor) => {
     const from = end;
-    end += bytesOfShapes([tensor]);
-    return [tensor.name, { dtype: 'F32', shape: tensor.shape, data_offsets: [from, end] }] as const;
+    end += storedBytesOf(tensor);
+    const dtype = isBfloat16(tensor) ? 'BF16' : 'F32';
+    return [tensor.name, { dtype, shape: tensor.shape, data_offsets: [from, end] }] as const;
   });
   const json = Buffer.from(
     JSON.stringify({ __metadata__: { format: 'pt', ...metadata }, ...Object.fromEntries(entries) }),

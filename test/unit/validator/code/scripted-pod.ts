@@ -2,8 +2,8 @@ import { randomBytes } from 'node:crypto';
 import { tmpdir } from 'node:os';
 import { Readable } from 'node:stream';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { type NamedTensor, tensorsIn } from '../../../../src/lib/codec/index.ts';
-import { encodeSafetensors } from '../../../../src/ml/pretrained/index.ts';
+import { type NamedTensor, streamOf, type TypedShape, tensorsIn } from '../../../../src/lib/codec/index.ts';
+import { streamSafetensors } from '../../../../src/ml/pretrained/index.ts';
 import { bodyOf, type Place, receiveBody } from '../../../../src/validator/code/weights-body.ts';
 
 export const TOKEN = 'token-of-the-test';
@@ -23,7 +23,7 @@ export interface ScriptedTask {
 
 export interface Reply {
   readonly result?: object;
-  readonly tensors?: readonly NamedTensor[];
+  readonly tensors?: readonly (NamedTensor & TypedShape)[];
 }
 
 export type Script = (task: ScriptedTask, weights: readonly NamedTensor[]) => Reply | Promise<Reply>;
@@ -41,6 +41,14 @@ export async function tensorsOf(body: Uint8Array, partBytes = 65_536): Promise<r
   return await tensorsIn(received);
 }
 
+async function bytesOf({ tensors }: Reply): Promise<Buffer<ArrayBuffer>> {
+  const pieces: Uint8Array[] = [];
+  if (tensors !== undefined)
+    for await (const piece of streamSafetensors({ ...streamOf({ tensors }), shapes: tensors }))
+      pieces.push(Buffer.from(piece));
+  return Buffer.concat(pieces);
+}
+
 /** One process of the code, which follows docs/reference/code-protocol.md until it gets `stop` or is killed. */
 export function runPod(url: string, script: Script): { readonly ended: Promise<string>; kill(): Promise<string> } {
   const killed = new AbortController();
@@ -54,7 +62,7 @@ export function runPod(url: string, script: Script): { readonly ended: Promise<s
         'content-type': 'application/octet-stream',
         'murmuration-result': JSON.stringify(reply.result ?? {}),
       };
-      const sent: Buffer<ArrayBuffer> = Buffer.from(reply.tensors ? encodeSafetensors(reply.tensors) : []);
+      const sent = await bytesOf(reply);
       const answer = await fetch(`${url}/v1/next`, { method: 'POST', headers, body: sent, signal })
         .then(async (response) => ({ response, body: Buffer.from(await response.arrayBuffer()) }))
         .catch(() => undefined);

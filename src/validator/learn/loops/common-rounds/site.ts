@@ -1,4 +1,4 @@
-import { dropOldest, free } from '../../../../lib/base/index.ts';
+import { defined, dropOldest, free } from '../../../../lib/base/index.ts';
 import { tensorsIn, tensorsOf } from '../../../../lib/codec/index.ts';
 import type { PartitionSlot } from '../../../../ml/data/index.ts';
 import { type Learner, type Snapshot, storedStream, type Updated } from '../../../../ml/learning/index.ts';
@@ -63,8 +63,8 @@ export class Site {
   /** Trains a round from the result that it has just taken. Code that turns out to have nothing left gives no weights. */
   async train(): Promise<Contribution> {
     const { learner, update } = this.#options;
-    const { rows, isEmpty } = await update(learner.code && 1);
-    return isEmpty ? {} : { weights: await this.#storeTrained(), ...(rows !== undefined && { rows }) };
+    const { rows, types, isEmpty } = await update(learner.code && 1);
+    return isEmpty ? {} : { weights: await this.#storeTrained(), ...defined({ rows, types }) };
   }
 
   /** @param withScale also fits the factor that calibrates the result, if the model has one */

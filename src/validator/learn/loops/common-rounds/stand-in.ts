@@ -1,4 +1,5 @@
 import { MAX_LATE_ROUNDS } from '../../../../api/index.ts';
+import { defined } from '../../../../lib/base/index.ts';
 import { Wakeup } from '../../../wakeup.ts';
 import type { World } from '../../../world.ts';
 import type { Member } from './agreement/member.ts';
@@ -25,7 +26,7 @@ export interface StandInOptions extends Pick<World, 'monotonic'> {
 interface Trained {
   readonly from: State['result'];
   readonly weights: string;
-  readonly rows: number | undefined;
+  readonly facts: Pick<Contribution, 'rows' | 'types'>;
   readonly milliseconds: number;
   readonly held: Disposable;
 }
@@ -54,12 +55,18 @@ export class StandIn {
     this.#work = { state, told, since };
     this.wakeup.wake();
     const trained = await train();
-    const { weights, rows } = trained;
+    const { weights, rows, types } = trained;
     this.#last?.held[Symbol.dispose]();
     [this.#work, this.#last] = [undefined, undefined];
     if (weights === undefined || !store.has(weights)) return trained;
     const held = store.hold([state.result.digest, weights]);
-    this.#last = { from: state.result, weights, rows, milliseconds: monotonic() - since, held };
+    this.#last = {
+      from: state.result,
+      weights,
+      facts: defined({ rows, types }),
+      milliseconds: monotonic() - since,
+      held,
+    };
     return trained;
   }
 
@@ -87,7 +94,7 @@ export class StandIn {
     const mayBeInTime = work?.state === state && work.since + last.milliseconds <= deadline;
     if (mayBeInTime && now < deadline) return deadline - now;
     const weights = await repeatChange(store, { from: last.from.digest, to: last.weights }, state.result.digest);
-    member.contribute(state, attempt, { ...told, weights, late, ...(last.rows !== undefined && { rows: last.rows }) });
+    member.contribute(state, attempt, { ...told, weights, late, ...last.facts });
     return member.state === state ? RECHECK_MS : 0;
   }
 }

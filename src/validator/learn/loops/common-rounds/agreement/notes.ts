@@ -1,7 +1,9 @@
 /** What members sign. Anybody can pass a note on, so members need no connection to each other. */
+
 import { z } from 'zod';
 import { MAX_LATE_ROUNDS, MAX_ROUND_VOTERS } from '../../../../../api/index.ts';
 import { bytesUpTo, decodeChecked, encode, unlessMalformed } from '../../../../../lib/codec/index.ts';
+import { MAX_TENSORS } from '../../../../../network/chunks/index.ts';
 import { idOfGroup, MAX_NOTE_BYTES, signedInGroup, slotOf } from '../../../../../network/membership/index.ts';
 import { noteVote, type SetVote, type SignedVote, verifyVote } from '../../../../../network/trust/index.ts';
 import { MAX_SCALE } from '../rules/calibration.ts';
@@ -75,6 +77,7 @@ const noteSchema = z.discriminatedUnion('kind', [
     /** With few bits, that of the packed change. */
     weights: digest.exactOptional(),
     rows: z.int().min(0).max(MAX_ROWS).exactOptional(),
+    types: z.string().max(MAX_TENSORS).exactOptional(),
     late: z.int().min(1).max(MAX_LATE_ROUNDS).exactOptional(),
     losses: z
       .object({ result: loss, rival: loss, scale: z.number().positive().max(MAX_SCALE).exactOptional() })

@@ -1,3 +1,4 @@
+import { type TypedShape, typesOf, withTypes } from '../../../../../lib/codec/index.ts';
 import type { ScaleLast } from '../rules/calibration.ts';
 import { nextState } from '../rules/next-state.ts';
 import { openingState } from '../rules/opening.ts';
@@ -9,7 +10,7 @@ import { addChanges, distanceOf } from '../weights/arithmetic.ts';
 import { type DownloadsOptions, obtain } from '../weights/downloads.ts';
 import type { FewBits } from '../weights/few-bits.ts';
 import { serverStep } from '../weights/server-step.ts';
-import { type Shapes, scaleLastLayer } from '../weights/tensors.ts';
+import { roundToTypes, type Shapes, scaleLastLayer } from '../weights/tensors.ts';
 import { type Group, voterOf } from './group.ts';
 import type { Notary, Signed } from './notes.ts';
 
@@ -158,7 +159,8 @@ export class Offers {
       const step: Average = async (terms) => {
         const [base, { moments }] = [last.result.digest, last];
         const average = await (add ?? addHere)(terms);
-        return rules.server ? serverStep(store, rules.server, { base, average, moments }) : { digest: average };
+        if (rules.server) return serverStep(store, rules.server, { base, average, moments });
+        return { digest: await roundToTypes(store, average, this.#commonTypes(offers)) };
       };
       const scaleLast: ScaleLast = (digest, factor) => scaleLastLayer(this.#options, digest, factor);
       const state = { ...withSpent(await nextState(last, offers, rules, step, scaleLast), offers), after: idOf(last) };
@@ -176,15 +178,23 @@ export class Offers {
     if (parts.length === 0 || last === undefined) return own;
     const all = [{ ...own, name: self, length: 0 }, ...parts];
     const { terms, rows, losses } = pool(all);
+    const types = typesOf(this.#commonTypes(all));
     return {
       ...(terms.length > 0 && { weights: await addChanges(store, last.result.digest, terms) }),
       ...(rows !== undefined && { rows }),
+      ...(types && { types }),
       ...(losses && { losses }),
       ...(own.late && { late: own.late }),
       ...(own.verdicts && { verdicts: own.verdicts }),
       ...(all.some(({ isHarmed }) => isHarmed) && { isHarmed: true }),
       ...(all.some(({ totals }) => totals) && { totals: addTotals(all.map(({ totals }) => totals)) }),
     };
+  }
+
+  /** One member can only keep a tensor in float32, which takes nothing from the others. */
+  #commonTypes(parts: readonly Contribution[]): readonly TypedShape[] {
+    const trained = parts.filter(({ weights }) => weights !== undefined);
+    return withTypes(this.#options.shapes, ...trained.map(({ types }) => types));
   }
 
   /** In round 0, weights are measured against themselves. That gives 0 if their numbers are finite. */

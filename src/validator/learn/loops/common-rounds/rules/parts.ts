@@ -17,6 +17,8 @@ export interface Contribution {
   /** The digest of its trained weights. Absent if it has not trained. */
   readonly weights?: string;
   readonly rows?: number;
+  /** The TensorTypes in which it has trained. */
+  readonly types?: string;
   /** Present if the weights repeat its change from so many rounds before. See stand-in.ts. */
   readonly late?: number;
   readonly losses?: Losses;

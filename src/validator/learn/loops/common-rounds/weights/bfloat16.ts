@@ -5,28 +5,24 @@
  * A narrowed message has a byte for each block, which is 1 if the block has only upper halves, and then the blocks. It is always shorter
  * than the weights, whose length the receiver knows.
  */
+import { fitsBfloat16, narrowInto, widenInto } from '../../../../../lib/codec/index.ts';
 
 /** Tensors of other types, such as norms in float32, cost only the blocks that they touch. */
 const BLOCK_BYTES = 4096;
 
 /** The same array if that is not shorter. */
 export function narrowed(weights: Uint8Array): Uint8Array {
-  const from = viewOf(weights);
   const flags = Uint8Array.from({ length: blocksIn(weights.length) }, (_, block) =>
-    Number(isNarrow(from, block * BLOCK_BYTES)),
+    Number((block + 1) * BLOCK_BYTES <= weights.length && fitsBfloat16(blockOf(weights, block))),
   );
   const bytes = lengthOf(flags, weights.length);
   if (bytes >= weights.length) return weights;
   const message = new Uint8Array(bytes);
-  const into = viewOf(message);
   message.set(flags);
   let end = flags.length;
   for (const [block, flag] of flags.entries()) {
-    const first = block * BLOCK_BYTES;
-    if (flag === 0) message.set(weights.subarray(first, first + BLOCK_BYTES), end);
-    else
-      for (let at = 0; at < BLOCK_BYTES; at += 4)
-        into.setUint16(end + at / 2, from.getUint16(first + at + 2, true), true);
+    if (flag === 0) message.set(blockOf(weights, block), end);
+    else narrowInto(message.subarray(end), blockOf(weights, block));
     end += BLOCK_BYTES >> flag;
   }
   return message;
@@ -40,26 +36,18 @@ export function widened(message: Uint8Array, bytes: number): Uint8Array | undefi
   if (flags.some((flag, block) => flag > Number(isWhole(block))) || lengthOf(flags, bytes) !== message.length)
     return undefined;
   const weights = new Uint8Array(bytes);
-  const [from, into] = [viewOf(message), viewOf(weights)];
   let end = flags.length;
   for (const [block, flag] of flags.entries()) {
-    const first = block * BLOCK_BYTES;
-    if (flag === 0) weights.set(message.subarray(end, end + BLOCK_BYTES), first);
-    else
-      for (let at = 0; at < BLOCK_BYTES; at += 4)
-        into.setUint16(first + at + 2, from.getUint16(end + at / 2, true), true);
-    end += BLOCK_BYTES >> flag;
+    const sent = message.subarray(end, end + (BLOCK_BYTES >> flag));
+    if (flag === 0) weights.set(sent, block * BLOCK_BYTES);
+    else widenInto(blockOf(weights, block), sent);
+    end += sent.length;
   }
   return weights;
 }
 
-function isNarrow(weights: DataView, first: number): boolean {
-  if (first + BLOCK_BYTES > weights.byteLength) return false;
-  for (let at = first; at < first + BLOCK_BYTES; at += 4) if (weights.getUint16(at, true) !== 0) return false;
-  return true;
-}
-
+const blockOf = (weights: Uint8Array, block: number): Uint8Array =>
+  weights.subarray(block * BLOCK_BYTES, (block + 1) * BLOCK_BYTES);
 const blocksIn = (bytes: number): number => Math.ceil(bytes / BLOCK_BYTES);
 const lengthOf = (flags: Uint8Array, bytes: number): number =>
   flags.reduce((left, flag) => left - (flag * BLOCK_BYTES) / 2, blocksIn(bytes) + bytes);
-const viewOf = ({ buffer, byteOffset, length }: Uint8Array): DataView => new DataView(buffer, byteOffset, length);
