@@ -5,7 +5,7 @@ import { mean } from '../learning/mean.ts';
 import { SLOW_LINK } from '../models/slow-link.ts';
 import { commandLine, refuse, wholeNumber } from '../parts.ts';
 import { startNodes } from '../skewed/nodes.ts';
-import { type FleetResult, type SpeedCalls, trainOnFleet, trainOnFlower } from './runs.ts';
+import { type FleetResult, type SpeedCalls, trainByCommand, trainOnFleet, trainOnFlower } from './runs.ts';
 import { configOf, type Setting } from './setting.ts';
 import { timesOf } from './where-time-goes.ts';
 
@@ -13,6 +13,8 @@ import { timesOf } from './where-time-goes.ts';
 const TARGETS = 5;
 /** The validators get so many more rounds, in case they need them. They are stopped at the target. */
 const SPARE_ROUNDS = 15;
+/** With more, the version of the last target's round would no longer be kept. */
+const SPARE_ROUNDS_OF_COMMAND = 10;
 
 /** Four members with a table of 1 MiB. A round trains for 0.6 seconds. */
 const AGAINST_FLOWER = {
@@ -37,7 +39,7 @@ const PARTS = [...Object.keys(AGAINST_FLOWER), 'scaling'];
 const HELP = `Trains a Flower app on Flower over gRPC, and on validators in processes of their own, until a version with the same loss is certified.
 The app learns with NumPy, and sleeps in proportion to its rows. Needs python3.
 
-    npm run bench -- code-speed [--only A,B] [--seed N] [--runs N] [--rounds N] [--every-age N] [--asynchronous] [--bits N]
+    npm run bench -- code-speed [--only A,B] [--seed N] [--runs N] [--rounds N] [--every-age N] [--asynchronous] [--bits N] [--train]
 
   --only A,B     equal: four equal members. slow: one is four times slower. link: 100 ms and 20 Mbit/s.
                  scaling: 4 and 8 validators against one (default: all)
@@ -47,6 +49,7 @@ The app learns with NumPy, and sleeps in proportion to its rows. Needs python3.
   --every-age N  versions.everyAge, in place of its default
   --asynchronous set learning.commonRounds.asynchronous
   --bits N       learning.compression.bits, in place of its default
+  --train        run the validators with murmur train, which needs make build. Not for link, scaling or --every-age
   --help         show this help`;
 
 const { values } = commandLine(HELP, {
@@ -57,6 +60,7 @@ const { values } = commandLine(HELP, {
     rounds: { type: 'string' },
     'every-age': { type: 'string' },
     asynchronous: { type: 'boolean', default: false },
+    train: { type: 'boolean', default: false },
     bits: { type: 'string' },
   },
 });
@@ -67,6 +71,9 @@ const firstSeed = wholeNumber('seed', values.seed);
 const seeds = Array.from({ length: wholeNumber('runs', values.runs) }, (_, run) => firstSeed + run);
 const [chosenRounds, everyAge, bits] = [numberOf('rounds'), numberOf('every-age'), numberOf('bits')];
 if (chosenRounds !== undefined && chosenRounds <= TARGETS) refuse(`--rounds must be above ${TARGETS}.`);
+if (values.train && (everyAge !== undefined || parts.some((part) => part === 'link' || part === 'scaling')))
+  refuse('--train needs --only equal or --only slow, and takes no --every-age.');
+const flags = [...(bits === undefined ? [] : [`--bits=${bits}`]), ...(values.asynchronous ? ['--asynchronous'] : [])];
 const spec = {
   code: {},
   learning: {
@@ -150,12 +157,9 @@ function targetsOf(losses: readonly number[]): readonly number[] {
 
 /** When the first version that meets each target was certified, and its age. Both are NaN if none does. */
 async function reach(name: string, setting: Setting, targets: readonly number[]) {
-  const result = await trainOnFleet(
-    nodes,
-    { ...setting, rounds: setting.rounds + SPARE_ROUNDS },
-    Math.min(...targets),
-    spec,
-  );
+  const result = values.train
+    ? await trainByCommand(nodes, { ...setting, rounds: setting.rounds + SPARE_ROUNDS_OF_COMMAND }, flags)
+    : await trainOnFleet(nodes, { ...setting, rounds: setting.rounds + SPARE_ROUNDS }, Math.min(...targets), spec);
   console.error(`${name}, seed ${setting.seed}: ${JSON.stringify(result.versions)}`);
   const versions = targets.map((target) => result.versions.find(({ loss }) => loss <= target));
   rows.times.push([name, String(setting.seed), ...cellsOf(result, versions.at(-1) ?? result.versions.at(-1))]);
@@ -171,7 +175,11 @@ function cellsOf({ spans, sentBytes }: FleetResult, { age, seconds } = { age: 0,
   );
   const trained = spans[0]?.filter(({ work }) => work === 'train').length ?? 1;
   const times = [training, evaluations, furtherEvaluations, partners, exchange, between, votes];
-  return [String(age), ...times.map(shown), `${(sentBytes / trained / 1e6).toFixed(2)} MB`];
+  return [
+    String(age),
+    ...times.map(shown),
+    sentBytes === undefined ? '' : `${(sentBytes / trained / 1e6).toFixed(2)} MB`,
+  ];
 }
 
 function shown(seconds: number): string {

@@ -1,4 +1,5 @@
 /** Runs the app once, on Flower or on validators in processes of their own. */
+import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { freePort } from '../../test/free-port.ts';
@@ -7,6 +8,7 @@ import { slowRelay } from '../models/slow-link.ts';
 import { samplesOf, sum } from '../operator/parse-metrics.ts';
 import { type CodeSpec, tensorsOfVersion } from '../skewed/code-model.ts';
 import type { Nodes } from '../skewed/nodes.ts';
+import { afterTraining, MODEL } from './command.ts';
 import { type Config, configOf, linesOf, type Setting, temporaryFolder, withFleet } from './setting.ts';
 import type { Span } from './where-time-goes.ts';
 
@@ -41,7 +43,7 @@ export interface FleetResult {
   /** What the code of each member has done, on the clock of the versions. */
   readonly spans: readonly (readonly Span[])[];
   /** Of the first validator: the bytes of weights that it has sent in rounds. */
-  readonly sentBytes: number;
+  readonly sentBytes?: number;
 }
 
 export async function trainOnFlower(nodes: Nodes<SpeedCalls>, setting: Setting): Promise<readonly FlowerRound[]> {
@@ -67,7 +69,32 @@ export async function trainOnFleet(
       await sleep(LOOK_MS, undefined, { signal });
       certified.push(...(await newVersions(nodes, fleet, seed, certified.at(-1)?.age ?? 0)));
     }
-    return resultOf(fleet, folder, certified);
+    const metrics = await (await fetch(`${fleet.validators[0]?.url}/metrics`)).text();
+    const sent = samplesOf(metrics, 'murmuration_exchange_bytes_total').filter(
+      ({ labels }) => labels.direction === 'out',
+    );
+    return { ...(await resultOf(setting.members, folder, certified)), sentBytes: sum(sent) };
+  });
+}
+
+/** Has the last versions, which are kept by default. Their times are exact to half a second. */
+export function trainByCommand(
+  nodes: Nodes<SpeedCalls>,
+  setting: Setting,
+  flags: readonly string[],
+): Promise<FleetResult> {
+  return afterTraining(join(import.meta.dirname, 'app'), setting, flags, async (folder, murmur) => {
+    type Listed = { readonly versions: readonly { cid: string; age: number; certifiedAt: string }[] };
+    const { versions }: Listed = JSON.parse(await murmur('versions', MODEL, '-o', 'json'));
+    const certified: Certified[] = [];
+    for (const { cid, age, certifiedAt } of versions.toSorted((a, b) => a.age - b.age)) {
+      await murmur('pull', MODEL, '--version', cid, '--out', cid);
+      const file = await readFile(join(folder, cid, 'model.safetensors'));
+      const table = file.subarray(8 + file.readUInt32LE());
+      const loss = await nodes.call('true_loss', table.toString('base64'), Math.sqrt(table.length / 4), setting.seed);
+      certified.push({ age, loss, time: Date.parse(certifiedAt) / 1000 + 0.5 });
+    }
+    return resultOf(setting.members, folder, certified);
   });
 }
 
@@ -91,14 +118,13 @@ async function newVersions(nodes: Nodes<SpeedCalls>, fleet: Fleet, seed: number,
   return found;
 }
 
-async function resultOf(fleet: Fleet, folder: string, certified: readonly Certified[]): Promise<FleetResult> {
-  const metrics = await (await fetch(`${fleet.validators[0]?.url}/metrics`)).text();
-  const spans = await Promise.all(fleet.validators.map((_, at) => linesOf<Span>(join(folder, `node-${at}.jsonl`))));
+async function resultOf(members: number, folder: string, certified: readonly Certified[]): Promise<FleetResult> {
+  const spans = await Promise.all(
+    Array.from({ length: members }, (_, at) => linesOf<Span>(join(folder, `node-${at}.jsonl`))),
+  );
   const start = Math.min(...spans.flat().flatMap(({ work, began }) => (work === 'train' ? began : [])));
-  const exchanged = samplesOf(metrics, 'murmuration_exchange_bytes_total');
   return {
     versions: certified.map(({ age, loss, time }) => ({ age, loss, seconds: time - start })),
     spans: spans.map((own) => own.map((span) => ({ ...span, began: span.began - start, ended: span.ended - start }))),
-    sentBytes: sum(exchanged.filter(({ labels }) => labels.direction === 'out')),
   };
 }

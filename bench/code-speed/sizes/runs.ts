@@ -11,6 +11,7 @@ import { slowRelay } from '../../models/slow-link.ts';
 import { samplesOf, sum } from '../../operator/parse-metrics.ts';
 import type { CodeSpec } from '../../skewed/code-model.ts';
 import type { Nodes } from '../../skewed/nodes.ts';
+import { afterTraining } from '../command.ts';
 import { type Config, configOf, linesOf, type Setting, temporaryFolder, withFleet } from '../setting.ts';
 import { accountOf, accountTable } from './account.ts';
 
@@ -95,6 +96,9 @@ export async function timeGloo(members: number, tensors: number): Promise<number
   const given = [join(import.meta.dirname, 'gloo.py'), String(members), String(tensors)];
   return Number.parseFloat((await promisify(execFile)(await torchPython(), given)).stdout);
 }
+
+export const timeCommand = (setting: Setting): Promise<Timed> =>
+  afterTraining(join(import.meta.dirname, 'app'), setting, [], (folder) => timedIn(folder, setting.rounds));
 
 export interface TimedFleet extends Timed {
   readonly costs: Costs;
