@@ -2,10 +2,10 @@
  * The folder that a version is pulled into. It is filled under a temporary name that includes the version, and renamed when
  * it is complete. So an interrupted pull can continue, and there is never an incomplete model under the final name.
  */
-import { closeSync, openSync, writeSync } from 'node:fs';
+import { closeSync, openSync } from 'node:fs';
 import { mkdir, open, readFile, rename, stat, writeFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
-import { errorCode, realDisk, syncFolder } from '../../lib/disk/index.ts';
+import { errorCode, realDisk, syncFolder, writeAtSync } from '../../lib/disk/index.ts';
 import { noteGarbage } from '../../lib/threads/index.ts';
 import { chunksOfFiles, weightFilesOf } from '../../ml/learning/index.ts';
 import { chunkLength, type GetChunk, type Manifest, matches } from '../../network/chunks/index.ts';
@@ -80,8 +80,7 @@ export class PulledFolder {
     // Three trips to the thread pool would take longer than the write.
     const shard = openSync(join(this.part, file), 'r+');
     try {
-      for (let done = 0; done < bytes.length; )
-        done += writeSync(shard, bytes, done, bytes.length - done, offset + done);
+      writeAtSync(shard, bytes, offset);
     } finally {
       closeSync(shard);
     }
@@ -156,8 +155,10 @@ export async function addFiles(folder: string, files: readonly PulledFile[]): Pr
 async function readStart(path: string, maxBytes: number): Promise<Uint8Array> {
   try {
     await using file = await open(path, 'r');
-    const { buffer, bytesRead } = await file.read(new Uint8Array(maxBytes), 0, maxBytes, 0);
-    noteGarbage(maxBytes);
+    // The files of a new folder are empty.
+    const length = Math.min(maxBytes, (await file.stat()).size);
+    const { buffer, bytesRead } = await file.read(new Uint8Array(length), 0, length, 0);
+    noteGarbage(length);
     return buffer.subarray(0, bytesRead);
   } catch (error) {
     if (errorCode(error) === 'ENOENT') return new Uint8Array();

@@ -11,5 +11,5 @@ export { Headroom } from './headroom.ts';
 export * from './replace-file.ts';
 export * from './stored-file.ts';
 export { isVolumeFull, VolumeFullError } from './volume-full.ts';
-export { writeAt } from './write-at.ts';
+export { writeAt, writeAtSync } from './write-at.ts';
 export { WriteBehind } from './write-behind.ts';
