@@ -1,30 +1,16 @@
 /** Downloads a certified version: its manifest, then its chunks into a folder. */
 import type { CID } from 'multiformats/cid';
-import { PORTS, shortCid } from '../../api/index.ts';
+import { shortCid } from '../../api/index.ts';
 import { MalformedError } from '../../lib/codec/index.ts';
-import {
-  chunkLength,
-  decodeManifest,
-  type FetchSource,
-  MAX_MANIFEST_BYTES,
-  type Manifest,
-  parseBlockCid,
-} from '../../network/chunks/index.ts';
+import { chunkLength, decodeManifest, type Manifest, parseBlockCid } from '../../network/chunks/index.ts';
 import { type Charter, type CharterModel, isVersionName } from '../../network/membership/index.ts';
 import type { Connection } from '../cluster/connection.ts';
 import { CommandError, failed, reasonOf, usageError } from '../errors.ts';
 import type { ClientIo } from '../io.ts';
 import { plural } from '../numbers.ts';
-import { readBytes, refusalOf } from '../pod/exchange.ts';
-import { requestOverTunnel } from '../pod/over-tunnel.ts';
-import { BlockMissing, type BlockOptions, fetchBlocks, type Source, type WantedBlock } from './fetch-blocks.ts';
+import { BlockMissing, type BlockOptions, fetchBlocks, type Source } from './fetch-blocks.ts';
 import { type FolderState, missingIn, PulledFolder } from './folder.ts';
-
-const second = 1000;
-/** Time limit for one block. */
-const BLOCK_TIMEOUT_MS = 30 * second;
-/** An error message may be longer than a short block. */
-const minAnswerBytes = 4096;
+import { gatewaySource } from './gateway-source.ts';
 
 /** The model to pull and the folder to write. */
 export interface Target {
@@ -206,28 +192,10 @@ async function checkPulled(
 }
 
 const optionsOf = (context: FetchContext): Omit<BlockOptions, 'onBlock'> => ({
-  ...('protocol' in context
-    ? { protocol: context.protocol }
-    : { protocol: gatewaySource(context.connection), giveUpMs: BLOCK_TIMEOUT_MS }),
+  ...('protocol' in context ? { protocol: context.protocol } : gatewaySource(context.connection.tunnels)),
   wait: context.io.wait,
   signal: context.signal,
 });
-
-/** Blocks from the HTTP gateways of pods. */
-function gatewaySource({ tunnels }: Connection): FetchSource<WantedBlock> {
-  return {
-    what: 'a block',
-    timeoutMs: BLOCK_TIMEOUT_MS,
-    maxBytes: MAX_MANIFEST_BYTES,
-    async request(pod, { cid }, { maxBytes, signal }) {
-      const request = { method: 'GET', path: `/ipfs/${cid}?format=raw`, signal };
-      const { statusCode, body } = await requestOverTunnel(tunnels, { pod, port: PORTS.blocks }, request);
-      const bytes = await readBytes(body, Math.max(maxBytes, minAnswerBytes));
-      if (statusCode === 200) return bytes;
-      throw new Error(refusalOf(statusCode, bytes));
-    },
-  };
-}
 
 function missing(error: unknown, model: string, context: FetchContext): unknown {
   if (!(error instanceof BlockMissing)) return error;

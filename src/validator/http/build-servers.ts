@@ -107,7 +107,10 @@ export interface GatewayComponents extends Pick<ValidatorContext, 'options' | 's
 /** The server for blocks of models, for uploads, and for the files of code. */
 export function buildGateway(components: GatewayComponents): Server {
   const { baseReplicas, options, state, services } = components;
-  const gateway = createGateway(async (cid) => (await state.chunks.get(cid)) ?? baseReplicas.block(cid));
+  const gateway = createGateway(
+    async (cid, memory) =>
+      (await (memory ? state.chunks.getInto(cid, memory) : state.chunks.get(cid))) ?? baseReplicas.block(cid),
+  );
   const server = serverOf(gateway, 'blocks', options.blocks);
   return {
     ...server,

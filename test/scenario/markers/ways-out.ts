@@ -52,7 +52,7 @@ export const SERVERS = {
   // The log and the files of code can have rows, and so have the blocks of an upload.
   'src/validator/http/block-gateway.ts': all(
     'owner',
-    ...['GET /ipfs/:cid', 'PUT /uploads/:upload/:block'],
+    ...['GET /ipfs/:cid', 'GET /blocks', 'PUT /uploads/:upload/:block'],
     ...['GET /code/:uid/outputs', 'GET /code/:uid/output', 'GET /code/:uid/log'],
   ),
   'src/validator/code/server.ts': all(
