@@ -24,6 +24,11 @@ export interface DescribedManifest {
 export function describedManifest(version: string, manifestBlock: Uint8Array): DescribedManifest {
   try {
     const manifest = decodeManifest(manifestBlock);
+    if (manifest.v === 2 && 'code' in manifest.description)
+      throw failed(
+        `Version ${shortCid(version)} was trained by your own code, so no job on a chain has made it.`,
+        'Use murmur pull, which checks the certificate and all weights of such a version.',
+      );
     const description = descriptionOf(manifest);
     if (manifest.v === 1 || description === undefined)
       throw new ModelError('Its manifest has format 1, which names neither spec nor data.');

@@ -9,6 +9,7 @@ import type { ClientIo } from '../../../../src/client/io.ts';
 import { fetchChunks } from '../../../../src/client/pull/fetch-version.ts';
 import { chooseFormat, type Format } from '../../../../src/client/pull/formats.ts';
 import { choose, finishPull, targetFolder, verifyVersion } from '../../../../src/client/pull/pull-version.ts';
+import { describedManifest } from '../../../../src/client/results/job-folder.ts';
 import { encodeSafetensors } from '../../../../src/ml/pretrained/index.ts';
 import { StoredModel } from './stored-model.ts';
 
@@ -73,6 +74,8 @@ it('writes the weights of code as safetensors with their own names, and in no ot
   const { folder } = await pull('of-code', chooseFormat('digits', spec, undefined));
   expect(await readFile(join(folder, 'model.safetensors'))).toEqual(encodeSafetensors(tensors));
   expect(await readdir(folder)).not.toContain('schema.json');
+  const block = await readFile(join(folder, 'manifest.cbor'));
+  expect(() => describedManifest(cid, block)).toThrow('was trained by your own code, so no job');
 });
 
 it('puts the digest of the frozen tensors of code into the metadata of the file', async () => {
