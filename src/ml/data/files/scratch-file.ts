@@ -1,7 +1,7 @@
-import { closeSync, openSync, unlinkSync, writeSync } from 'node:fs';
+import { closeSync, openSync, unlinkSync } from 'node:fs';
 import path from 'node:path';
 import { errorMessage } from '../../../lib/base/index.ts';
-import { isVolumeFull } from '../../../lib/disk/index.ts';
+import { isVolumeFull, writeAtSync } from '../../../lib/disk/index.ts';
 import { DataError } from '../errors.ts';
 import { notData, type SafeText, safe } from '../safe-text.ts';
 import { readFully } from './byte-source.ts';
@@ -34,9 +34,7 @@ export class ScratchFile {
   /** @throws DataError if the volume is full */
   append(bytes: Uint8Array): void {
     try {
-      for (let done = 0; done < bytes.length; ) {
-        done += writeSync(this.descriptor, bytes, done, bytes.length - done, this.#size + done);
-      }
+      writeAtSync(this.descriptor, bytes, this.#size);
       this.#size += bytes.length;
     } catch (error) {
       throw scratchError(error, this.#folder, this.#forFile);

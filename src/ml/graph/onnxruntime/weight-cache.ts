@@ -1,9 +1,9 @@
 /** The folder with converted weights. Each file ends with a checksum of its name and its other bytes. See ADR 30. */
 import { randomUUID } from 'node:crypto';
-import { existsSync, renameSync, rmSync, statSync, writeSync } from 'node:fs';
+import { existsSync, renameSync, rmSync, statSync } from 'node:fs';
 import { type FileHandle, mkdir, open, rm } from 'node:fs/promises';
 import { basename, join } from 'node:path';
-import { CHECKSUM_BYTES, Checksums, ifMissing, namesIn, realDisk } from '../../../lib/disk/index.ts';
+import { CHECKSUM_BYTES, Checksums, ifMissing, namesIn, realDisk, writeAtSync } from '../../../lib/disk/index.ts';
 import { heartbeat } from '../../../lib/threads/index.ts';
 import type { LoadOptions } from '../graph.ts';
 import type { Write } from './quantize-matrix.ts';
@@ -61,10 +61,7 @@ export class WeightCache {
     try {
       await mkdir(this.folder, { recursive: true });
       await using handle = await open(partial, 'wx+');
-      const write: Write = (data, position) => {
-        for (let at = 0; at < data.byteLength; )
-          at += writeSync(handle.fd, data, at, data.byteLength - at, position + at);
-      };
+      const write: Write = (data, position) => writeAtSync(handle.fd, data, position);
       await fill(write);
       const { size } = await handle.stat();
       write(await this.#checksumOf(file, handle, size), size);
