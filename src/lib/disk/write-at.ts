@@ -8,7 +8,7 @@ export async function writeAt(file: FileHandle, bytes: Uint8Array, offset: numbe
 }
 
 /** The same without the thread pool, for a file descriptor. */
-export function writeAtSync(file: number, bytes: Uint8Array, offset: number): void {
+export function writeAtSync(file: number, bytes: NodeJS.ArrayBufferView, offset: number): void {
   for (let done = 0; done < bytes.byteLength; )
     done += writeSync(file, bytes, done, bytes.byteLength - done, offset + done);
 }
