@@ -18,7 +18,7 @@ import type { NetworkLine } from '../fleet/network-line.ts';
 import type { FleetState, ModelLine, ValidatorLine } from '../fleet/state.ts';
 import { bar } from './bar.ts';
 import { chainText } from './chain-summary.ts';
-import { metricsText, metricText } from './metrics.ts';
+import { metricsText, metricText, trainingMetricsText } from './metrics.ts';
 import { pretrainedText, storingText } from './pretrained.ts';
 import { servedText, versionText } from './served.ts';
 import { type Column, table } from './table.ts';
@@ -97,7 +97,8 @@ function detailsText(model: ModelLine, width: number): readonly string[] {
   const lines = [...(pretrained === undefined ? [] : pretrainedText(pretrained)), ...servedText(model)];
   const isInHeadline = (name: string): boolean =>
     headlineOf(model).version === undefined && (name === 'accuracy' || name === 'loss');
-  if (!Object.keys(metrics).every(isInHeadline)) lines.push(`  training  ${metricsText(metrics, model.classes)}`);
+  if (!Object.keys(metrics).every(isInHeadline))
+    lines.push(`  training  ${trainingMetricsText(metrics, model.code, model.classes)}`);
   if (model.alone !== undefined) lines.push(`  alone     ${metricsText(model.alone, model.classes)}`);
   if (model.commonRounds !== undefined) {
     lines.push(printable(`  common    ${commonRoundsText(model.commonRounds)}`));

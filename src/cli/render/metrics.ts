@@ -23,3 +23,15 @@ export const metricsText = (metrics: Metrics, classes?: ClassSummary): string =>
     .filter((name) => metrics[name] !== undefined)
     .map((name) => metricText(name, metrics, classes))
     .join(', ');
+
+/** Those of the weights in training. Code has the mean loss of its sites, and the other metrics of the worst one. */
+export function trainingMetricsText(
+  metrics: Metrics,
+  code: { readonly sites?: readonly unknown[] | undefined } | undefined,
+  classes?: ClassSummary,
+): string {
+  if ((code?.sites?.length ?? 0) < 2) return metricsText(metrics, classes);
+  const { loss, ...others } = metrics;
+  const [worst, mean] = [metricsText(others), metricsText(loss === undefined ? {} : { loss })];
+  return [worst && `${worst} (worst site)`, mean && `${mean} (mean)`].filter(Boolean).join(', ');
+}

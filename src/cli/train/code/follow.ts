@@ -16,7 +16,7 @@ import { duration } from '../../../client/numbers.ts';
 import { printable } from '../../../client/pod/exchange.ts';
 import type { Io } from '../../io.ts';
 import { roundText } from '../../render/fleet.ts';
-import { metricsText } from '../../render/metrics.ts';
+import { trainingMetricsText } from '../../render/metrics.ts';
 import type { Report } from '../../up/show-steps.ts';
 import { codeEndingOf } from '../ending.ts';
 import { Untrainable } from '../follow.ts';
@@ -139,13 +139,6 @@ function progressText(model: Model): string {
   if (round === 0 && !isCompleted) return 'waiting for the first round';
   const isOfRun = version?.certifiedBy !== undefined && version.age > (code?.firstAge ?? 0);
   const voters = isOfRun ? `certified by ${version.certifiedBy}` : '';
-  return [roundText(round, code?.rounds), figuresText(model), voters].filter(Boolean).join('   ');
-}
-
-function figuresText(model: Model): string {
-  const metrics = trainingMetricsOf(model);
-  if ((model.status?.code?.sites?.length ?? 0) < 2) return metricsText(metrics);
-  const { loss, ...others } = metrics;
-  const [worst, mean] = [metricsText(others), metricsText(loss === undefined ? {} : { loss })];
-  return [worst && `${worst} (worst site)`, mean && `${mean} (mean)`].filter(Boolean).join(', ');
+  const figures = trainingMetricsText(trainingMetricsOf(model), code);
+  return [roundText(round, code?.rounds), figures, voters].filter(Boolean).join('   ');
 }

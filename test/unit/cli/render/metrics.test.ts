@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import type { Model } from '../../../../src/api/index.ts';
+import { type Model, ModelSpec } from '../../../../src/api/index.ts';
 import { fleetState } from '../../../../src/cli/fleet/state.ts';
 import { fleetLineText, fleetText, progress } from '../../../../src/cli/render/fleet.ts';
 import { modelsText } from '../../../../src/cli/render/models.ts';
@@ -21,6 +21,15 @@ describe('the status of a model', () => {
       'VALIDATOR  READY  PEERS  CHUNKS          UPDATES  LOSS   REPUTATION  NODE',
       'flock-0    yes    3      ▕████████▏ 6/6  3 000    0.190  0.930       murmuration-worker',
     ]);
+  });
+
+  it('says whose figures those of code with several sites are', () => {
+    const sites = [{ name: 'north' }, { name: 'south' }];
+    const one = model({ updates: 9, metrics: { accuracy: '0.7', f1: '0.6', loss: '0.5' }, code: { sites } });
+    const spec = ModelSpec.parse({ code: { runtime: 'torch' }, data: { partition: 'own' } });
+    expect(fleetText(stateOf({ ...one, spec }), 200)).toContain(
+      '  training  accuracy 0.700, F1 0.600 (worst site), loss 0.500 (mean)',
+    );
   });
 
   it('has all metrics of a classifier, and says that the weights in training answer', () => {
