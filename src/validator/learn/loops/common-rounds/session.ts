@@ -213,8 +213,10 @@ export class Session implements CommonRounds {
     return mayHave && store.has(digest) ? store.open(digest) : undefined;
   }
 
+  /** Code can end before the round that it has named, when its last result already has a version. Only a further one tells newcomers of the end. */
   #isCertified(): boolean {
-    return isComplete(this.#member.state, this.#options.newest());
+    const [{ state }, newest] = [this.#member, this.#options.newest()];
+    return isComplete(state, newest) && (state.isOver === undefined || newest?.state.isOver === true);
   }
 
   /** The own rows of a member that has never taken part are new, however long it has had them. */

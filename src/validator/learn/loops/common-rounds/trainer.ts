@@ -1,3 +1,4 @@
+import { deepEqual } from '../../../../lib/base/index.ts';
 import type { Updated } from '../../../../ml/learning/index.ts';
 import { Wakeup } from '../../../wakeup.ts';
 import type { World } from '../../../world.ts';
@@ -11,9 +12,11 @@ import {
   isClosing,
   isCompared,
   lacksTotals,
+  onlyCompares,
   type RunRules,
   reachesHeight,
   type State,
+  trainedRounds,
 } from './rules/state.ts';
 import type { Site } from './site.ts';
 import { StandIn } from './stand-in.ts';
@@ -51,6 +54,14 @@ export interface TrainerOptions extends Pick<World, 'sleep' | 'monotonic'> {
   readonly onTrained: (trained: { readonly age: number; readonly milliseconds: number }) => void;
 }
 
+/** What was trained while a round only compared the result. */
+interface Ahead {
+  readonly from: State['result'];
+  /** Undefined if the code had nothing left. */
+  readonly trained: Contribution | undefined;
+  readonly held: Disposable;
+}
+
 /** Does the own work of each round, while the member goes on voting: takes the result, measures it, and trains from it. */
 export class Trainer {
   readonly wakeup: Wakeup;
@@ -62,6 +73,9 @@ export class Trainer {
   #hasTrained = false;
   #attempt: string | undefined;
   #hasRoundsLeft = true;
+  /** The number of rounds that the code has named. */
+  #rounds: number | undefined;
+  #ahead: Ahead | undefined;
   #due: { readonly age: number; readonly since: number } | undefined;
 
   constructor(options: TrainerOptions) {
@@ -79,12 +93,16 @@ export class Trainer {
   /** Runs until aborted. Rejects when the learner or the disk fails. */
   async run(signal: AbortSignal): Promise<void> {
     const { member, store } = this.#options;
-    while (!signal.aborted) {
-      const { state, changes } = member;
-      const pause = await store.holding([...digestsOf(state), ...digestsInChanges(changes)], () =>
-        this.#work(state, changes, signal),
-      );
-      if (member.state === state) await this.wakeup.sleep(pause, signal);
+    try {
+      while (!signal.aborted) {
+        const { state, changes } = member;
+        const pause = await store.holding([...digestsOf(state), ...digestsInChanges(changes)], () =>
+          this.#work(state, changes, signal),
+        );
+        if (member.state === state) await this.wakeup.sleep(pause, signal);
+      }
+    } finally {
+      this.#dropAhead();
     }
   }
 
@@ -99,6 +117,8 @@ export class Trainer {
     const isWanted = (): boolean => member.decision?.state === state && member.wantsContribution;
     // A late change is of use too. Otherwise a site that takes a whole round to evaluate would never get to train.
     const mayBeLate = this.standIn !== undefined && isWanted();
+    if (!isEnd && deepEqual(this.#ahead?.from, state.result)) this.#taken = state;
+    else this.#dropAhead();
     if (state !== this.#taken && needsResult) await this.#take(state);
     if (attempt === undefined || !(isWanted() || mayBeLate)) return RECHECK_AT_REST_MS;
     const give = (contribution: Contribution): void => member.contribute(state, attempt, contribution);
@@ -110,9 +130,35 @@ export class Trainer {
     const harm = (await site.isHarmed(state)) && ({ isHarmed: true } as const);
     const verdicts = changes === undefined ? [] : await site.judge(changes, state.result.age);
     const told = { ...harm, ...(verdicts.length > 0 && { verdicts }) };
-    const trained = canTrain ? await this.#train(state, told, signal) : undefined;
-    give(trained ?? { ...told, losses: await site.measure(state) });
+    if (onlyCompares(state, rules)) {
+      give({ ...told, losses: await site.measure(state) });
+      if (canTrain) await this.#trainAhead(state, signal);
+      return RECHECK_AT_REST_MS;
+    }
+    const trained = this.#ahead ? this.#ahead.trained : canTrain && (await this.#train(state, told, signal));
+    give(trained ? { ...trained, ...told } : { ...told, losses: await site.measure(state) });
     return RECHECK_AT_REST_MS;
+  }
+
+  async #trainAhead(state: State, signal: AbortSignal): Promise<void> {
+    const { store } = this.#options;
+    const trained = await this.#train(state, {}, signal);
+    const weights = trained?.weights === undefined ? [] : [trained.weights];
+    // The end of a round drops all weights that are not held. They are then trained again.
+    if (weights.every((one) => store.has(one)))
+      this.#ahead = { from: state.result, trained, held: store.hold(weights) };
+  }
+
+  #dropAhead(): void {
+    this.#ahead?.held[Symbol.dispose]();
+    this.#ahead = undefined;
+  }
+
+  /** Whether a further round is known to follow the one after this state. Late changes and masks have no rounds that only compare. */
+  #goesOn(state: State): boolean {
+    const { rules, isAsynchronous } = this.#options;
+    const rounds = Math.min(rules.rounds, this.#rounds ?? rules.rounds);
+    return !isAsynchronous && !rules.masks && Number.isFinite(rounds) && trainedRounds(state, rules) + 1 < rounds;
   }
 
   #canTrain(state: State): boolean {
@@ -132,23 +178,25 @@ export class Trainer {
     if (state.firstAge !== this.#taken?.firstAge) await countFrom(state.firstAge);
     const { end, rounds } = await site.take(state.result);
     [this.#taken, this.#hasTrained] = [state, false];
-    this.#hasRoundsLeft = end === undefined;
+    [this.#hasRoundsLeft, this.#rounds] = [end === undefined, rounds];
     onTaken({ age: state.result.age, ...(rounds !== undefined && { rounds }) });
   }
 
   /** Undefined if the code turns out to have nothing left. */
   async #train(state: State, judged: Contribution, signal: AbortSignal): Promise<Contribution | undefined> {
-    const { site, rules, monotonic, sleep, waitMilliseconds, isAdaptive, onTrained } = this.#options;
+    const { site, store, rules, monotonic, sleep, waitMilliseconds, isAdaptive, onTrained } = this.#options;
     const began = monotonic();
-    const told = { ...judged, ...(isCompared(state, rules) && { losses: await site.measure(state) }) };
+    const hasLosses = isCompared(state, rules) && !onlyCompares(state, rules);
+    const told = { ...judged, ...(hasLosses && { losses: await site.measure(state) }) };
     this.#hasTrained = true;
     const trained = await (this.standIn?.during(state, told, () => site.train()) ?? site.train());
     if (trained.weights === undefined) return undefined;
+    using _ = store.hold([trained.weights]);
     onTrained({ age: state.result.age + rules.steps, milliseconds: monotonic() - began });
     // The pause comes before the offer, whose time would otherwise tell how many private rows were drawn.
     const pause = began + waitMilliseconds - monotonic();
     if (pause > 0 && (!isAdaptive || isAtPlateau(state, rules))) await sleep(pause, signal).catch(() => undefined);
-    return { ...trained, ...told };
+    return { ...trained, ...told, ...(this.#goesOn(state) && { goesOn: true }) };
   }
 
   /** Otherwise fast rounds would put later weights into a version than its number says. */

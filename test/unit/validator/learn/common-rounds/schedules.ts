@@ -95,13 +95,16 @@ function hideDecision(simulation: Simulation, lucky: Node, crash: (node: Node) =
   };
 }
 
+/** @param everyAge below 3, rounds that only compare come between those that train */
 export async function runSchedule(
   seed: number,
+  everyAge = seed % 7 < 2 ? 1 : 5,
 ): Promise<{ readonly simulation: Simulation; readonly hasEnded: boolean }> {
   const size = [2, 3, 4, 4, 4, 4, 4, 4, 5, 7][seed % 10]!;
   const bits = Math.floor(seed / 20) % 3 === 2 ? 4 : 32;
   const commonRounds = { asynchronous: Math.floor(seed / 60) % 3 === 1 };
-  const simulation = new Simulation(size, { seed, rounds: 3, learning: { commonRounds, compression: { bits } } });
+  const learning = { commonRounds, compression: { bits } };
+  const simulation = new Simulation(size, { seed, rounds: 3, learning, versions: { everyAge } });
   const { clock, random, nodes } = simulation;
   if (Math.floor(seed / 10) % 2 === 0) simulation.maxBytesToAll = 0;
   const below = (limit: number): number => Math.floor(random() * limit);

@@ -85,6 +85,7 @@ const noteSchema = z.discriminatedUnion('kind', [
     verdicts: forEachVoter(
       z.object({ name: z.string().max(253), harm: z.int().min(-MAX_HARM).max(MAX_HARM) }),
     ).exactOptional(),
+    goesOn: flag,
     ...told,
     /** Present if the author can be a collector: the digest of its coin, and the length of its change. See collection.ts. */
     coin: digest.exactOptional(),

@@ -13,6 +13,7 @@ import {
   isCompared,
   judges,
   latestRowsAge,
+  onlyCompares,
   type Participation,
   type RunRules,
   reachesHeight,
@@ -41,9 +42,14 @@ export async function nextState(
   scaleLast: ScaleLast = async (digest) => digest,
 ): Promise<State> {
   const members = [...Map.groupBy(parts, ({ name }) => name)].map(([name, own]) => ({ name, ...pool(own) }));
-  const state = { ...(judges(rules) ? withVerdicts(last, parts, rules) : last), round: last.round + 1 };
-  if (isRecalling(state)) return afterRecall(state, figuresOf(state, members), rules);
-  if (state.contest !== undefined) return withNextContest(afterContest(state, figuresOf(state, members), rules));
+  const begun = { ...(judges(rules) ? withVerdicts(last, parts, rules) : last), round: last.round + 1 };
+  if (isRecalling(begun)) return afterRecall(begun, figuresOf(begun, members), rules);
+  if (begun.contest !== undefined) return withNextContest(afterContest(begun, figuresOf(begun, members), rules));
+  const { comparesAtOnce: _comparesAtOnce, ...state } = begun;
+  if (onlyCompares(last, rules)) {
+    const figures = figuresOf(state, members);
+    return calibrated(last, compared(state, figures, rules, true), figures, scaleLast);
+  }
   const trained = members.filter(({ terms }) => terms.length > 0);
   const areTooFew = trained.length <= Math.min(rules.distrusted, members.length / 2);
   if (areTooFew || isClosing(state, rules)) {
@@ -68,7 +74,16 @@ export async function nextState(
   const judged = isCompared(last, rules)
     ? await calibrated(last, compared(counted, figures, rules, reachesHeight(last, rules)), figures, scaleLast)
     : counted;
-  return recalled(last, resumed(last, counted, rules) ?? (await averaged(judged, trainers, rules, average)), rules);
+  const next = resumed(last, counted, rules) ?? (await averaged(judged, trainers, rules, average));
+  return recalled(last, mayCompareAtOnce(next, parts, rules) ? { ...next, comparesAtOnce: true } : next, rules);
+}
+
+/** Not if the run may end with this result. Its version could not tell of that end, and the code would have trained beyond it. */
+function mayCompareAtOnce(state: State, parts: readonly Part[], rules: RunRules): boolean {
+  const mayStop = rules.stopsEarly && isAtPlateau({ ...state, due: { ...state.result, loss: MAX_LOSS } }, rules);
+  return (
+    reachesHeight(state, rules) && !mayStop && parts.every(({ weights, goesOn }) => weights === undefined || goesOn)
+  );
 }
 
 /** New rows after early stopping go on from the best weights. From the overfitted last ones, they might never beat those. */

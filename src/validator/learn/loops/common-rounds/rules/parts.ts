@@ -24,6 +24,8 @@ export interface Contribution {
   readonly losses?: Losses;
   /** On the changes of the last round. */
   readonly verdicts?: Verdict[];
+  /** Its run has a further round after this one. See State.comparesAtOnce. */
+  readonly goesOn?: true;
   /** See State.rowsAge. */
   readonly rowsAge?: number;
   /** With masks: the last result does harm on its rows. */

@@ -101,6 +101,8 @@ export const stateSchema = z.object({
   due: measured.exactOptional(),
   /** The age of the last result that was compared. */
   comparedAge: amount,
+  /** `result` is due as a version, and gets a round of its own for its losses, so that these need not wait for the next weights. */
+  comparesAtOnce: z.literal(true).exactOptional(),
   /** The age at which a member last got new rows. */
   rowsAge: amount,
   /** The weights that were the best before each of the last changes of rows, the latest first. See recall.ts. */
@@ -210,6 +212,13 @@ export const lacksTotals = ({ best, summed }: State, { masks }: RunRules): boole
 
 export const reachesHeight = ({ result, comparedAge }: State, { everyAge }: RunRules): boolean =>
   Math.floor(result.age / everyAge) > Math.floor(comparedAge / everyAge);
+
+/** Whether the next round only compares the result, although the run goes on. Members train meanwhile, for the round after it. */
+export const onlyCompares = (state: State, rules: RunRules): boolean =>
+  state.comparesAtOnce === true &&
+  state.contest === undefined &&
+  reachesHeight(state, rules) &&
+  !isClosing(state, rules);
 
 /** Whether the next round compares the result with the best, even if training goes on. */
 export function isCompared(state: State, rules: RunRules): boolean {
