@@ -178,12 +178,18 @@ export async function* checkedChunks(manifest: Manifest, getChunk: GetChunk): As
   }
 }
 
+const isOfCode = (manifest: Manifest): boolean => manifest.v === 2 && manifest.description.code !== undefined;
+
+/** Trained tensors are float32. Only those of code can be bfloat16, since the other formats of `murmur pull` lack that type. */
+export const unreadableTensorOf = (manifest: Manifest): TypedShape | undefined =>
+  manifest.tensors.find((tensor) => tensor.dtype !== 'float32' && !(isBfloat16(tensor) && isOfCode(manifest)));
+
 /**
  * The tensors of a version as float32. Every chunk is checked against its CID when it is read, which throws MissingChunkError or WrongBytesError.
- * @throws MalformedError if a tensor is neither float32 nor bfloat16
+ * @throws MalformedError if a tensor has {@link unreadableTensorOf another type}
  */
 export function streamOfVersion(manifest: Manifest, getChunk: GetChunk): TensorStream {
-  const other = manifest.tensors.find((tensor) => tensor.dtype !== 'float32' && !isBfloat16(tensor));
+  const other = unreadableTensorOf(manifest);
   if (other !== undefined) throw new MalformedError('a version', `tensor ${other.name} is ${other.dtype}, not float32`);
   return widenedStream({ shapes: manifest.tensors, pieces: () => checkedChunks(manifest, getChunk) });
 }
@@ -194,7 +200,7 @@ export const assemble = async (manifest: Manifest, getChunk: GetChunk): Promise<
 
 /** The same in the form that the learner of this version takes. */
 export const weightsOfVersion = async (manifest: Manifest, getChunk: GetChunk): Promise<Weights> =>
-  manifest.v === 2 && manifest.description.code !== undefined
+  isOfCode(manifest)
     ? { tensors: [], stream: streamOfVersion(manifest, getChunk) }
     : { tensors: await assemble(manifest, getChunk) };
 

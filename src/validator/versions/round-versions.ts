@@ -1,6 +1,6 @@
 /** The versions of a Model with `learning.commonRounds`. A vote says that a quorum has decided on these weights, and needs no loss. */
 import { deepEqual } from '../../lib/base/index.ts';
-import { isBfloat16, streamOf, type Weights } from '../../lib/codec/index.ts';
+import { streamOf, type Weights } from '../../lib/codec/index.ts';
 import type { Snapshot } from '../../ml/learning/index.ts';
 import {
   type ChunkStore,
@@ -8,6 +8,7 @@ import {
   chunksIn,
   type Manifest,
   type Provenance,
+  unreadableTensorOf,
   updatesOf,
 } from '../../network/chunks/index.ts';
 import { certifiedOf, claimOf, weightsOf } from '../learn/loops/common-rounds/certified.ts';
@@ -105,11 +106,7 @@ export async function checkRound(
     (manifest.epochsFrom?.age ?? state.firstAge) !== state.firstAge
   )
     return 'it names other ages than its round';
-  // Only the files that are pulled for code have a choice of types.
-  const isOfCode = manifest.description.code !== undefined;
-  const fits =
-    deepEqual(shapesOf(manifest.tensors), rounds.shapes) &&
-    manifest.tensors.every((tensor) => tensor.dtype === 'float32' || (isOfCode && isBfloat16(tensor)));
+  const fits = deepEqual(shapesOf(manifest.tensors), rounds.shapes) && unreadableTensorOf(manifest) === undefined;
   const isResult = fits && (read === undefined || (await digestOf(streamOf(await read()).pieces())) === weights.digest);
   return isResult ? undefined : 'its weights are not the result of its round';
 }

@@ -1,6 +1,7 @@
 /** Reads the version in a folder of `murmur pull`, for `architecture.from`; see docs/adr/0040. */
 import { z } from 'zod';
 import {
+  bytesOfShapes,
   elementsOf,
   fromLittleEndian,
   MalformedError,
@@ -75,7 +76,7 @@ function openVersion<Description>(
       );
     }
     const description = describe(manifest.description);
-    if (manifest.bytes > maxWeights * Float32Array.BYTES_PER_ELEMENT)
+    if (bytesOfShapes(manifest.tensors) > maxWeights * Float32Array.BYTES_PER_ELEMENT)
       throw new MalformedError('a version', `it has more than ${maxWeights} weights`);
     const stream = streamOfFiles(manifest, read);
     return { version: manifestCid(block).toString(), description, stream, base: manifest.base?.toString() };

@@ -5,7 +5,7 @@ import { openInMemory } from '../../../../src/lib/disk/index.ts';
 import { assemble, buildVersionOfFile, canHold } from '../../../../src/network/chunks/index.ts';
 
 const run = {
-  description: {},
+  description: { code: {} },
   updates: 1,
   sha256: { spec: '0'.repeat(64), data: '0'.repeat(64), validation: '0'.repeat(64) },
 };
