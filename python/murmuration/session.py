@@ -81,8 +81,8 @@ class Session:
         self._outputs: OutputFolder | None = None
         self._dependence = Dependence(self._figure_of)
         self._evaluation: Generator[Weights, Result, Result] | None = None
-        # What the present round has begun from or its task's id, and the same with the result of the last one.
         self._bfloat16: frozenset[str] = frozenset()
+        # What the present round has begun from or its task's id, and the same with the result of the last one.
         self._begun_from: object = None
         self._trained: tuple[object, Message] | None = None
         self.start = Start()

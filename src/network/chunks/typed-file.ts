@@ -30,7 +30,10 @@ export async function losslessTypes(file: ReadableFile, wanted: readonly TypedSh
   return typed;
 }
 
-/** Positions and lengths must be even. */
+/**
+ * Shows the file as the bytes of a version. For example, with 3 numbers in bfloat16 and 1 in float32, its 16 bytes read as 6 + 4.
+ * A read must begin and end at even bytes, so that it cuts no bfloat16.
+ */
 export function typedFile(file: ReadableFile, tensors: readonly TypedShape[]): ReadableFile {
   if (!tensors.some(isBfloat16)) return file;
   const places = placesOf(tensors);
