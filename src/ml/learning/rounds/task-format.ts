@@ -1,6 +1,14 @@
 /** Tasks and results as bytes. Numbers are little-endian, as every supported processor is. */
 import { z } from 'zod';
-import { allFinite, bytesUpTo, decodeChecked, encode, littleEndian, MalformedError } from '../../../lib/codec/index.ts';
+import {
+  allFinite,
+  bytesUpTo,
+  decodeChecked,
+  encode,
+  littleEndian,
+  MalformedError,
+  widenInto,
+} from '../../../lib/codec/index.ts';
 import { invalid } from './setup.ts';
 import { MAX_BATCHES_BYTES, type WorkerTask } from './types.ts';
 
@@ -135,9 +143,5 @@ function toBfloat16(values: Float32Array): Uint8Array {
   return new Uint8Array(halves.buffer);
 }
 
-function fromBfloat16(bytes: Uint8Array): Float32Array {
-  const halves = new Uint16Array(copyOf(bytes));
-  const bits = new Uint32Array(halves.length);
-  for (let i = 0; i < bits.length; i++) bits[i] = (halves[i] as number) << 16;
-  return new Float32Array(bits.buffer);
-}
+const fromBfloat16 = (halves: Uint8Array): Float32Array =>
+  new Float32Array(widenInto(new Uint8Array(2 * halves.length), halves).buffer);
