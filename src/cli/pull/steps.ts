@@ -53,8 +53,7 @@ export function pullSteps(options: PullOptions, context: PullContext, isCode = f
     const { folder } = await chunks.promise;
     const isUnchanged =
       folder === undefined && options.own === undefined && (await hasFormat(options.out, options.format, description));
-    await outcome();
-    return isUnchanged;
+    return (await outcome()).replaced === undefined && isUnchanged;
   });
   const outputs = once(async () => pullOutputs(options.out, await chosen(), context));
   const outputsStep: Step = {

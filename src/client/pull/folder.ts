@@ -2,7 +2,8 @@
  * The folder that a version is pulled into. It is filled under a temporary name that includes the version, and renamed when
  * it is complete. So an interrupted pull can continue, and there is never an incomplete model under the final name.
  */
-import { closeSync, openSync } from 'node:fs';
+import { createHash } from 'node:crypto';
+import { closeSync, createReadStream, existsSync, openSync } from 'node:fs';
 import { mkdir, open, readFile, rename, stat, writeFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { errorCode, realDisk, syncFolder, writeAtSync } from '../../lib/disk/index.ts';
@@ -150,6 +151,47 @@ export async function addFiles(folder: string, files: readonly PulledFile[]): Pr
     await rename(join(folder, `${name}.part`), join(folder, name));
   }
   await syncFolder(realDisk, folder);
+}
+
+/** A file that was not that of the version, and its new name. */
+export interface ReplacedFile {
+  readonly name: string;
+  readonly keptAs: string;
+}
+
+/**
+ * Writes the files that a complete folder lacks or has with another content. The other content may be the user's work, so it is kept.
+ * @param make is called again for the writing, since a stream can be read only once
+ */
+export async function restoreFiles(
+  folder: string,
+  make: () => Promise<readonly PulledFile[]>,
+): Promise<readonly ReplacedFile[]> {
+  const isThere = (name: string): boolean => existsSync(join(folder, name));
+  const replaced: ReplacedFile[] = [];
+  const files = await make();
+  const present = files.filter(({ name }) => isThere(name));
+  for (const { name, content } of present) {
+    const found = await hashOf(createReadStream(join(folder, name)));
+    if (found === (await hashOf(content))) continue;
+    const keptAs = `${name}.${found.slice(0, 8)}.old`;
+    await rename(join(folder, name), join(folder, keptAs));
+    replaced.push({ name, keptAs });
+  }
+  if (files.every(({ name }) => isThere(name))) return replaced;
+  const lacking = (present.length > 0 ? await make() : files).filter(({ name }) => !isThere(name));
+  await addFiles(folder, lacking);
+  return replaced;
+}
+
+export const replacedText = ({ name, keptAs }: ReplacedFile): string =>
+  `${name} was damaged, edited, or written by another release. It was written again, and what it had is now in ${keptAs}.`;
+
+async function hashOf(content: PulledFile['content']): Promise<string> {
+  const hash = createHash('sha256');
+  const pieces = typeof content === 'string' || content instanceof Uint8Array ? [content] : content;
+  for await (const piece of pieces) hash.update(piece);
+  return hash.digest('hex');
 }
 
 async function readStart(path: string, maxBytes: number): Promise<Uint8Array> {

@@ -13,8 +13,8 @@ import { chooseVersion, type VerifiedVersion, type WantedVersion } from './choos
 import { adapterOf } from './code-adapter.ts';
 import { type Described, describeVersion, isOfCode, UNDESCRIBED_WARNING } from './describe-version.ts';
 import { type FetchedChunks, type PullContext, type Target, unwritable } from './fetch-version.ts';
-import { addFiles, inspectFolder, type PulledFile } from './folder.ts';
-import { checkFormat, type Exported, type Format, formatFiles, hasFormat } from './formats.ts';
+import { addFiles, inspectFolder, type PulledFile, type ReplacedFile, replacedText, restoreFiles } from './folder.ts';
+import { checkFormat, type Exported, type Format, formatFiles } from './formats.ts';
 import { METADATA_FILE, modelFiles, verifiedThrough } from './model-files.ts';
 import { ownFiles, type PulledMapping, removeOutdated } from './own-files.ts';
 import { readVerifiedCharter, type VerifiedCharter } from './read-charter.ts';
@@ -76,6 +76,8 @@ export interface Pulled {
   readonly fetched: Readonly<Record<string, number>>;
   /** Number of chunks kept from an earlier pull. */
   readonly alreadyHere: number;
+  /** The files of an earlier pull that had another content. */
+  readonly replaced?: readonly ReplacedFile[];
   readonly warnings: readonly string[];
 }
 
@@ -108,26 +110,26 @@ export async function targetFolder(shown: string, folder: string): Promise<Omit<
 }
 
 /**
- * Writes the files beside the weights and renames the folder to its final name, or adds a format to it.
- * @returns the file for the owner's units, if they differ
+ * Writes the files beside the weights and renames the folder to its final name, or adds or repairs a format in it.
+ * @returns as `file` that for the owner's units, if they differ
  * @throws CommandError
  */
 export async function writeFolder(
   { format, out, shown, own }: Pick<PullOptions, 'format' | 'out' | 'shown' | 'own'>,
   about: Exported & FetchedChunks,
   otherFiles: () => readonly PulledFile[],
-): Promise<string | undefined> {
+): Promise<{ readonly file: string | undefined; readonly replaced: readonly ReplacedFile[] }> {
   const { folder } = about;
   try {
     const mapped = await ownFiles(format, about, own, folder?.part ?? out);
     if (folder !== undefined) {
       await folder.finish([...(await formatFiles(format, about, folder.part)), ...mapped.files, ...otherFiles()]);
-      return mapped.main;
+      return { file: mapped.main, replaced: [] };
     }
     await removeOutdated(out, mapped);
-    const added = (await hasFormat(out, format, about.description)) ? [] : await formatFiles(format, about, out);
-    if (added.length + mapped.files.length > 0) await addFiles(out, [...added, ...mapped.files]);
-    return mapped.main;
+    const replaced = await restoreFiles(out, () => formatFiles(format, about, out));
+    if (mapped.files.length > 0) await addFiles(out, mapped.files);
+    return { file: mapped.main, replaced };
   } catch (error) {
     throw unwritable(shown, error);
   }
@@ -142,7 +144,7 @@ export async function finishPull(
   const { charter, authority, model, version, signers, input, manifest } = all;
   const { format, release, own } = pullOptions;
   const about = { ...all, namespace, charterSeq: charter.seq, release, now: io.now() };
-  const file = await writeFolder(pullOptions, about, () => modelFiles(about));
+  const { file, replaced } = await writeFolder(pullOptions, about, () => modelFiles(about));
   return {
     namespace,
     network: model.spec.network,
@@ -166,7 +168,8 @@ export async function finishPull(
     input: { from: input.from, agreed: input.agreed, asked: input.asked },
     fetched: Object.fromEntries([...all.fetched].sort()),
     alreadyHere: all.alreadyHere,
-    warnings: manifest.v === 1 ? [UNDESCRIBED_WARNING] : [],
+    ...(replaced.length > 0 && { replaced }),
+    warnings: [...(manifest.v === 1 ? [UNDESCRIBED_WARNING] : []), ...replaced.map(replacedText)],
   };
 }
 

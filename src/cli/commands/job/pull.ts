@@ -2,6 +2,7 @@ import { shortCid } from '../../../api/index.ts';
 import { failed, usageError } from '../../../client/errors.ts';
 import { bytes, count, plural } from '../../../client/numbers.ts';
 import { type FetchContext, fetchChunks, fetchManifestBlock } from '../../../client/pull/fetch-version.ts';
+import { replacedText } from '../../../client/pull/folder.ts';
 import { checkFormat, chooseFormat, FORMATS, type Format } from '../../../client/pull/formats.ts';
 import { targetFolder, writeFolder } from '../../../client/pull/pull-version.ts';
 import { quoted } from '../../../client/repeated-flags.ts';
@@ -67,7 +68,9 @@ export async function jobPull(id: number, flags: JobPullFlags, io: Io): Promise<
     const { hub, revision } = spec.architecture.pretrained ?? {};
     const model = { name, spec, pin: hub === undefined || revision === undefined ? undefined : { commit: revision } };
     const about = { ...found, version, name, model, job, deployment, certificate, release: flags.release };
-    await writeFolder({ format, out, shown }, { ...about, ...got }, () => resultFiles({ ...about, now: io.now() }));
+    const others = () => resultFiles({ ...about, now: io.now() });
+    const { replaced } = await writeFolder({ format, out, shown }, { ...about, ...got }, others);
+    for (const file of replaced) report.note(replacedText(file));
     fetched = got.fetched;
     return chunksText(found.manifest, got);
   };

@@ -78,9 +78,30 @@ it('writes the weights of code as safetensors with their own names, and in no ot
   expect(() => describedManifest(cid, block)).toThrow('was trained by your own code, so no job');
 });
 
+it.each([
+  ['model.safetensors', 'safetensors', 310, { code: {} }],
+  ['model.onnx', 'onnx', 311, description],
+  ['model.keras', 'keras', 312, description],
+  ['model.json', 'tfjs', 313, description],
+] as const)('writes a changed %s again, and keeps what it had', async (name, format, age, described) => {
+  stored.store({ age, tensors, description: described });
+  const { folder } = await pull(`twice-${format}`, format);
+  const [file, names] = [join(folder, name), await readdir(folder)];
+  const right = await readFile(file);
+  expect(await pull(folder, format)).toMatchObject({ warnings: [] });
+  expect(await readdir(folder)).toEqual(names);
+
+  const changed = Buffer.concat([right.subarray(0, -4), Buffer.from('xxxx')]);
+  await writeFile(file, changed);
+  const { replaced, warnings } = await pull(folder, format);
+  expect(await readFile(file)).toEqual(right);
+  expect(await readFile(join(folder, replaced![0]!.keptAs))).toEqual(changed);
+  expect(warnings).toEqual([expect.stringContaining(`${name} was damaged`)]);
+});
+
 it('puts the digest of the frozen tensors of code into the metadata of the file', async () => {
   const frozen = 'ab'.repeat(32);
-  stored.store({ age: 301, tensors, description: { code: { frozen } } });
+  stored.store({ age: 320, tensors, description: { code: { frozen } } });
   const { folder } = await pull('of-adapter', 'safetensors');
   expect(await readFile(join(folder, 'model.safetensors'), 'latin1')).toContain(`"frozen":"${frozen}"`);
 });
