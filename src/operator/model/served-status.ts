@@ -6,6 +6,7 @@ import { effectiveSpec } from '../objects/effective-spec.ts';
 import type { DesiredCondition } from '../reconcile/conditions.ts';
 import { gateStatus } from './gate-status.ts';
 import type { FindMajority } from './majority.ts';
+import { finalFigures } from './measurements.ts';
 import { servedAmong, UNCERTIFIED } from './served-version.ts';
 import { measuredMetrics, type VersionIdentity } from './version-details.ts';
 import { knownVersions, listVersions } from './version-list.ts';
@@ -78,10 +79,8 @@ export const servedBase = (version: ModelStatus['version']): Served => ({
 });
 
 /** The best version, as validators with more than half of the stake report it. The recorded one stays while they do not agree. */
-function bestOf(
-  { model }: ModelWorld,
-  { majority, policy, isGone, isDataChanged }: ServedOptions,
-): Version | undefined {
+function bestOf(world: ModelWorld, { majority, policy, isGone, isDataChanged }: ServedOptions): Version | undefined {
+  const { model } = world;
   const before = isGone ? undefined : model.status;
   const claim = majority(({ best, certified, isResuming }) => {
     if (best !== undefined) return versionOf(best);
@@ -92,7 +91,8 @@ function bestOf(
   if (best === undefined) return undefined;
   // These metrics are on the present test rows. Those on earlier data are in the list of versions.
   const recorded = isDataChanged || before?.bestVersion?.cid !== best.cid ? undefined : before.bestVersion.metrics;
-  return versionOf(best, measuredMetrics(majority, best.cid) ?? recorded);
+  const stays = finalFigures(world)((report) => report.best?.metrics !== undefined);
+  return versionOf(best, (stays ? recorded : undefined) ?? measuredMetrics(majority, best.cid) ?? recorded);
 }
 
 function versionOf({ cid, age, updates }: VersionIdentity, metrics?: Version['metrics']): Version {

@@ -33,7 +33,7 @@ import { heldOutStatus } from './held-out-status.ts';
 import { improvingCondition } from './improving.ts';
 import type { Point } from './learning-curve.ts';
 import { majorityAmong } from './majority.ts';
-import { aloneMetrics, formatMetrics, worstMetrics } from './measurements.ts';
+import { aloneMetrics, finalFigures, formatMetrics, worstMetrics } from './measurements.ts';
 import { dataInUse } from './observed-data.ts';
 import { observedTrainingOf } from './observed-training.ts';
 import type { ModelPart } from './part.ts';
@@ -73,7 +73,8 @@ export function modelStatus(
     : servedBase(versions.version);
   const { status: served, promoted } = roles;
   const validators = countServing(world, isTrained(model.spec) ? served.servedVersion?.cid : undefined, isWaiting);
-  const measured = numbers(effectiveSpec(model), reports, before);
+  const isFinal = before?.loss !== undefined && finalFigures(world)(({ loss }) => loss !== null);
+  const measured = numbers(effectiveSpec(model), isFinal ? [] : reports, before);
   const servedMetrics = servedMetricsOf(roles, measured, model);
   const isVersionServed = policy.kind !== 'latest' && served.servedVersion !== undefined;
   const shortfall = isVersionServed ? shortfallOf(model.spec.learning.target, servedMetrics) : undefined;

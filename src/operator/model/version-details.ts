@@ -11,7 +11,7 @@ import { defined } from '../../lib/base/index.ts';
 import type { ModelReport, StoredVersionReport } from '../../network/overlay/index.ts';
 import { timeText } from '../reconcile/time-text.ts';
 import { type FindMajority, medianOf } from './majority.ts';
-import { formatMetrics } from './measurements.ts';
+import { formatMetrics, type IsFinal } from './measurements.ts';
 import type { RecentReport } from './world.ts';
 
 /** A version that stopped answering this much later than recorded has answered again in between. Smaller differences are delays of reports. */
@@ -23,6 +23,7 @@ type LeadStatus = NonNullable<StoredVersionStatus['lead']>;
 /** Where the details of versions come from. */
 export interface DetailSources {
   readonly majority: FindMajority;
+  readonly isFinal: IsFinal;
   /** Converts a time on the clock of a validator, which may be wrong, to the operator's. Unix ms. */
   readonly ourTime: (node: string, at: number) => number;
 }
@@ -39,7 +40,7 @@ export function describeVersion(
   recorded: Partial<StoredVersionStatus>,
   sources: DetailSources,
 ): StoredVersionStatus {
-  const { majority } = sources;
+  const { majority, isFinal } = sources;
   const listed = (report: ModelReport): StoredVersionReport | undefined => listedIn(report, cid);
   const agreed = <T>(pick: (version: StoredVersionReport) => T | undefined): T | undefined =>
     majority((report) => {
@@ -59,7 +60,9 @@ export function describeVersion(
 
   // Lists come in turns, so a median of them depends on who has just sent one. It replaces what is recorded only if all are here.
   const hasAllLists = majority(() => true)?.reports.every(({ report }) => report.versions !== undefined);
+  const stays = isFinal((report) => (withRoleIn(report, cid) ?? listed(report))?.metrics !== undefined);
   const metrics =
+    (stays ? recorded.metrics : undefined) ??
     measuredMetrics(majority, cid) ??
     agreed((version) => formatMetrics(version.metrics ?? {})) ??
     (hasAllLists ? medianMetrics(majority, listed) : undefined) ??
@@ -68,6 +71,7 @@ export function describeVersion(
   // Until a version is measured, validators give it the lead of the one before it.
   const isJustMeasured = recorded.metrics === undefined && metrics !== undefined;
   const lead =
+    (stays && !isJustMeasured ? recorded.lead : undefined) ??
     measuredLead(majority, cid) ??
     agreed((version) => version.lead && formatLead(version.lead)) ??
     (hasAllLists ? medianLead(majority, (report) => listed(report)?.metrics && listed(report)?.lead) : undefined) ??

@@ -17,6 +17,7 @@ import { lastServedFirst } from '../objects/version-history.ts';
 import { timeText } from '../reconcile/time-text.ts';
 import { isFresh } from '../reports/received-report.ts';
 import { type FindMajority, majorityAmong } from './majority.ts';
+import { finalFigures } from './measurements.ts';
 import { describeVersion, listedIn, type VersionIdentity } from './version-details.ts';
 import { type ModelWorld, recentReports } from './world.ts';
 
@@ -60,7 +61,7 @@ export function knownVersions(
     return describeVersion(
       identity,
       { ...unlistedEnd(world, majority, identity), ...recorded.get(identity.cid), ...certificate },
-      { majority, ourTime },
+      { majority, ourTime, isFinal: finalFigures(world) },
     );
   });
 }

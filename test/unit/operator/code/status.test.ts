@@ -17,6 +17,7 @@ import {
   messageOf,
   modelWith,
   stateOf,
+  validator,
   version,
 } from '../model/reporting-fleet.ts';
 import { codeModel, codeSpec, exited, RUNTIME, started, trainer, UPLOAD, verbs, worldOf } from './objects.ts';
@@ -267,6 +268,36 @@ describe('a stored run that has ended without its last version', () => {
     );
     expect(verbs(fleet({ ...model, status }))).not.toContain('create');
     expect(verbs(fleet({ ...model, status: { ...status, conditions } }))).toContain('create');
+  });
+});
+
+describe('the figures of a finished run', () => {
+  const site = (node: string, loss?: number): Learner => {
+    const metrics = (age: number) => (loss === undefined ? {} : { metrics: { loss: loss + age } });
+    const { serves: _, ...stored } = keeping([version(20, metrics(0)), version(10, metrics(10))]);
+    return validator(node, { ...ENDED, ...stored, loss: loss ?? null, site: { rows: 40 } });
+  };
+  const all = [site('a', 1), site('b', 8), site('c', 3)];
+  const figuresOf = ({ status }: Judged) => [
+    status.loss,
+    status.bestVersion?.metrics?.loss,
+    status.servedMetrics?.loss,
+    ...status.versions!.map(({ metrics }) => metrics?.loss),
+  ];
+
+  it.each([
+    ['has restarted', [site('a', 1), site('b'), site('c', 3)]],
+    ['is silent', [site('a', 1), validator('b', undefined), site('c', 3)]],
+    ['was removed', [site('a', 1), site('c', 3)]],
+  ])('stay those of all sites when a validator %s', (_, rest) => {
+    const model = judged(judged(codeModel(), all), all);
+    expect(figuresOf(model)).toEqual(['4', '3', '3', '3', '13']);
+    expect(figuresOf(judged(model, rest))).toEqual(figuresOf(model));
+  });
+
+  it('include a site that measures last', () => {
+    const early = [site('a', 1), site('b'), site('c', 3)];
+    expect(figuresOf(judged(judged(judged(codeModel(), early), early), all))).toEqual(['4', '3', '3', '3', '13']);
   });
 });
 
