@@ -97,7 +97,7 @@ def test_epochs_that_take_too_long_to_repeat_are_refused_with_a_fix_that_works(v
 
 def test_local_tensors_are_not_sent_and_come_back_with_the_pulled_file(validator: ScriptedValidator) -> None:
     started = begin(validator, scheduled(local='[torch.nn.BatchNorm1d, "2.*"]'))
-    assert (list(started.weights), started.fields["hasLocal"]) == (["0.weight", "0.bias"], True)
+    assert (list(started.weights), started.fields["hasLocal"]) == (["0.bias", "0.weight"], True)
     last = train_alone(validator, started.weights, range(1, 7))
     validator.finish(last, 6)
     pulled = write_pulled(validator.folder / "pulled", last, local=validator.outputs["local.safetensors"])
