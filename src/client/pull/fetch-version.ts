@@ -202,7 +202,7 @@ function missing(error: unknown, model: string, context: FetchContext): unknown 
   if ('fix' in context) return failed(error.message, context.fix);
   return failed(
     error.message,
-    `Validators may have deleted this version meanwhile. Pull the newest one: murmur pull ${model} --version latest ${context.connection.where}`,
+    `If validators are restarting, pull again. If they have deleted this version meanwhile, pull the newest one: murmur pull ${model} --version latest ${context.connection.where}`,
   );
 }
 
