@@ -10,6 +10,7 @@ import {
   type ModelSpec,
   maxShareOf,
   memberRows,
+  settingsOf,
   summedWarnings,
   weighsByRows,
 } from '../../api/index.ts';
@@ -38,10 +39,12 @@ export function reviewRows(spec: ModelSpec, owners: number): Readonly<Record<str
     };
   }
   const losses = `your losses on ${privacy === undefined ? 'your' : 'the public'} validation rows${calibrates ? ', with the temperature that suits them' : ''}`;
+  const { bits } = settingsOf(spec);
   return {
     rounds: isAsynchronous(spec)
       ? 'common and asynchronous: all owners get the same model, and the last change of a slow one stands in'
       : 'common: all owners get the same model. Each needs release 0.6.0 or later',
+    ...(bits < 32 && { changes: `rounded to ${bits} bits, so the result is near that of FedAvg, and not the same` }),
     share: byRows
       ? `by the rows that each owner claims; at most ${percent(maxShareOf(commonRounds, owners))} for one (learning.commonRounds.maxShare)`
       : `${percent(1 / owners)} for each owner`,

@@ -77,17 +77,21 @@ function readBits(text: string): number {
   return Number(text);
 }
 
+/** Adds the flags for slow sites and slow links. */
+export const withExchange = (command: Command): Command =>
+  command
+    .option('--asynchronous', 'a round does not wait for a slow site, whose last change stands in')
+    .option('--bits <count>', 'bits for each weight that a round sends: 32 (exact, the default), 8 or 4', readBits);
+
 /** Adds the flags of CodeFlags. */
 export const withCode = (command: Command): Command =>
-  withRun(command)
+  withExchange(withRun(command))
     .addOption(
       new Option('--validators <count>', 'try the code with so many sites, in a cluster that murmur has created')
         .argParser(readCount)
         .conflicts('network'),
     )
     .option('--round-timeout <duration>', 'how long one round or evaluation may take (default: 30 min)', readDuration)
-    .option('--asynchronous', 'a round does not wait for a slow site, whose last change stands in')
-    .option('--bits <count>', 'bits for each weight that a round sends: 32 (exact, the default), 8 or 4', readBits)
     .option('--runtime <name>', 'runtime of the fleet (default: the only one with allowCode)')
     .option(
       '--python <program>',

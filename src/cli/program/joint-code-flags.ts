@@ -2,7 +2,7 @@
 import type { Command } from 'commander';
 import { readCount } from '../flags.ts';
 import type { Io } from '../io.ts';
-import { readSetting, withBest, withPlaces, withPrivacy } from './code-flags.ts';
+import { readSetting, withBest, withExchange, withPlaces, withPrivacy } from './code-flags.ts';
 
 /** Flags of these commands that suit both code and data. */
 const OF_OWNERS = [
@@ -34,18 +34,17 @@ export const withOwnCode = (command: Command): Command =>
     .option('--python <program>', 'Python that starts the code on this machine (default: the active one)');
 
 /** Adds those, and the flags that go into the agreement. */
-export const withAgreedCode = (command: Command): Command =>
-  withPrivacy(
-    withBest(
-      withOwnCode(
-        command
-          .option('--no-common-rounds', 'with data: each owner merges and chooses alone')
-          .option('--min-rows <count>', 'rows that each owner needs (default: 30, or more with privacy)', readCount),
-      ),
-    ),
-  )
+export function withAgreedCode(command: Command): Command {
+  command
+    .option('--no-common-rounds', 'with data: each owner merges and chooses alone')
+    .option('--min-rows <count>', 'rows that each owner needs (default: 30, or more with privacy)', readCount);
+  return withExchange(withPrivacy(withBest(withOwnCode(command))))
     .option('--rounds <count>', 'rounds that all owners train (default: as many as the code asks for)', readCount)
     .option('--local-steps <count>', 'steps of the optimizer in one round of a script', readCount);
+}
+
+/** Those of them that set fields of the Model for code. A manifest has its own. */
+export const AGREED_OF_CODE = ['rounds', 'localSteps', 'best', 'privacy', 'bits', 'asynchronous'];
 
 /** @throws CommandError for a flag of code with data, or one of data with code */
 export async function checkFlagsFitPath(command: Command, path: string, io: Io): Promise<void> {

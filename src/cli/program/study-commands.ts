@@ -3,7 +3,7 @@ import { type Command, Option } from 'commander';
 import { readDuration, readNames, withCluster, withExamples, withOutput } from '../flags.ts';
 import type { Io } from '../io.ts';
 import { givenTimeoutOf } from './code-flags.ts';
-import { checkFlagsFitPath, withAgreedCode, withOwnCode } from './joint-code-flags.ts';
+import { AGREED_OF_CODE, checkFlagsFitPath, withAgreedCode, withOwnCode } from './joint-code-flags.ts';
 import { withMapping } from './mapping-flags.ts';
 import { withGroupAndTime, withReading } from './reading-flags.ts';
 import { readPair, withSingleSeat } from './seat-flags.ts';
@@ -77,8 +77,7 @@ function addInvitation(network: Command, io: Io): void {
     .addOption(
       new Option('--model <file>', 'manifest with the Model (default: one for your table or code)').conflicts([
         ...SUGGESTING,
-        'rounds',
-        'localSteps',
+        ...AGREED_OF_CODE,
       ]),
     )
     .option('--out <file>', 'file for the invitation (default: <name>-invitation.json)');

@@ -153,6 +153,12 @@ test('the epochs of a script give the rounds of its invitation', async () => {
   expect((await home.done('network', 'model', '--python', python, script)).out).toContain('rounds: 3\n');
 });
 
+test('the Model of an invitation gets the flags for slow links and sites', async () => {
+  const flags = ['--bits', '8', '--asynchronous', '--python', await numpyPython()];
+  const { out } = await home.done('network', 'model', 'samples/code/numpy/train.py', ...flags);
+  expect(out).toMatch(/compression:\s+bits: 8\s+commonRounds:\s+asynchronous: true/);
+});
+
 test('a script without the function is refused before an invitation is made of it', async () => {
   const model = ['network', 'model', '--privacy', 'epsilon=3', '--python'];
   const { code, err } = await home.murmur(...model, await numpyPython(), 'samples/code/numpy/train.py');

@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import { API_VERSION, completeSpec, Model, specWarnings, WrittenSpec } from '../../../../src/api/index.ts';
 import { withRoundsFlags } from '../../../../src/cli/common-rounds/choice.ts';
-import { memberLines } from '../../../../src/cli/common-rounds/lines.ts';
+import { memberLines, reviewRows } from '../../../../src/cli/common-rounds/lines.ts';
 import { commonResultLines, commonRoundsWarnings } from '../../../../src/cli/common-rounds/result.ts';
 import { checkedCosts } from '../../../../src/cli/network/approval.ts';
 import { firstAgreement, successorOf } from '../../../../src/cli/network/proposal.ts';
@@ -196,4 +196,11 @@ describe('the end of rounds with a secure sum', () => {
       'Model sepsis: 20 rounds with a secure sum, stopped for harm',
     );
   });
+});
+
+it('the review says so if changes are rounded', () => {
+  const rowsWith = (learning: object) =>
+    reviewRows(completeSpec(WrittenSpec.parse({ ...SPEC, learning: { commonRounds: {}, ...learning } })), 3);
+  expect(rowsWith({ compression: { bits: 4 } }).changes).toContain('rounded to 4 bits');
+  expect(rowsWith({})).not.toHaveProperty('changes');
 });

@@ -65,6 +65,15 @@ it('makes one agreement from answers in any order, with the categories and the s
   expect(mailedBy(second)).toEqual(['ward-b-answer.json to a, c']);
 });
 
+it.each(['--privacy epsilon=3', '--best last', '--bits 8', '--asynchronous', '--rounds 3'])(
+  'refuses %s beside a manifest, which would not get it',
+  async (flag) => {
+    await using inviter = await OwnerCluster.start(a, (await scratchIo()).folder, []);
+    const { code, err } = await inviter.murmur(`invite train.py --owner a --model model.yaml ${flag}`);
+    expect([code, err]).toEqual([2, expect.stringContaining(`cannot be used with option '${flag.split(' ')[0]}`)]);
+  },
+);
+
 it('keeps the flags for the file and the address when accept is repeated', async () => {
   const { second, read } = await answered();
   const accept = 'accept ward-invitation.json b.csv --owner b --yes';
